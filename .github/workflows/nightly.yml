@@ -84,6 +84,8 @@ jobs:
         if: ${{ !cancelled() }}
       - run: npm run nx -- cluster @coterie/upgrades --from "$RUNNER_TEMP/release"
         if: ${{ !cancelled() }}
+      - run: npm run nx -- folders @coterie/upgrades --from "$RUNNER_TEMP/release"
+        if: ${{ !cancelled() }}
       - run: npm run nx -- packages @coterie/upgrades --from "$RUNNER_TEMP/release"
         if: ${{ !cancelled() }}
       - run: .ci/install && LAST_RELEASE="$RUNNER_TEMP/release" npm test --prefix packages/protocols/commit -- test/participants/sqlite.trial.ts

@@ -23,7 +23,7 @@ export class FirstMembersError extends GroupError {
   constructor(member: string, here: string, there: string) {
     super(
       here === there
-        ? `This node's group and that of ${member} both began with ${here}, but have different histories. Probably a founder has lost its disk and has begun again. Keep the folders that have your data. Start each other node with an empty folder and voters: [], and call addVoter for it on a node that you keep. The commands that such a node has acknowledged are only in its old folder.`
+        ? `This node's group and that of ${member} both began with ${here}, but have different histories. Probably the group has begun again, or one side was restored and adopted. Keep the folders that have your data. Start each other node with an empty folder and voters: [], and call addVoter for it on a node that you keep. The commands that such a node has acknowledged are only in its old folder.`
         : `This node's group began with ${here}, but that of ${member} began with ${there}. So they are two groups with the same name. Changing voters does not add a node to a group. Find out which node has the data to keep, and do not change its folder. Start each other node with an empty folder and voters: [], and call addVoter for it on the node that you keep. If there is no data yet, give all nodes the same voters, witness and commitQuorum, and empty folders.`,
     );
     this.member = member;
@@ -38,21 +38,17 @@ export class FirstMembersError extends GroupError {
 }
 
 /**
- * An existing member started with an empty data folder. The member receives the log but does not vote, because it has
- * lost the record of its earlier votes and acknowledgements, which the other members rely on.
+ * A voter has started with an empty data folder. It has lost its earlier votes and acknowledgements, so it does not count until it
+ * has caught up. The leader then gives it the vote back.
  * - May have happened: not applicable
- * - What to do: Restore the member's data folder, or call `addVoter(id)` on any member to make the member a voter again.
- *   For a witness, call `remove(id)` and then `addWitness(id)` on the leader.
+ * - What to do: Keep the other voters running, and replace no other folder until `status().lostDiskSeenBy` is gone.
  */
 export class LostDiskError extends Error {
   readonly code: string = "LOG_LOST_DISK";
   override readonly name = "LostDiskError";
-  constructor(group: string, id: string, member: string, isWitness = false) {
-    const calls = isWitness
-      ? `remove("${id}") and then addWitness("${id}")`
-      : `addVoter("${id}") on any member or replace("${id}", "${id}")`;
+  constructor(group: string, id: string, member: string) {
     super(
-      `${id} has an empty folder for group ${group}, but ${member} knows that it had data before. It receives the log, but does not vote or count toward a majority. Call ${calls} on the leader to make it a voter again, or restore its folder.`,
+      `${id} has an empty folder for group ${group}, but ${member} knows that it had another one before. It gets its vote back once it has caught up with a leader. Replace no other folder until then.`,
     );
   }
 
@@ -107,6 +103,8 @@ const details = {
   weights:
     "Either all voters have a weight or none, and one weight must be above 0. Weights cannot be combined with a witness or a `commitQuorum`. Pass `weights` with the change.",
   unreachable: "The group would be left without a reachable majority.",
+  "other-group":
+    "It has another group of this name, so it refuses this one. Find out which group has the data to keep, and make the call there. Start the nodes of the other group with empty folders and voters: [].",
 } as const;
 
 type Refusal = keyof typeof refusals;

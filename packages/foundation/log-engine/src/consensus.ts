@@ -1,6 +1,6 @@
 import type { NodeId, Wait } from "@coterie/host";
 import type { Log } from "./core/log.ts";
-import type { Members } from "./core/members.ts";
+import type { Folder, Members } from "./core/members.ts";
 import type { ReadOptions } from "./options.ts";
 import type { LogEvents, LogStatus, ReplicatedLog } from "./replicated-log.ts";
 
@@ -35,25 +35,30 @@ export interface LeaderInspection {
   readonly isQuiet: boolean;
   /** When the election timer expires, on the host's monotonic clock. A leader then checks its quorum. Infinity: never. */
   readonly electionDeadline?: number;
-  /** Members that know an earlier folder of this member. If there are any, this member is not part of any quorum. */
+  /** The folder that this member runs on. */
+  readonly folder: Folder;
+  /** The id of the history that the log belongs to, once an entry is known to be committed. */
+  readonly historyId: number | undefined;
+  /** As in `ConsensusStatus`, but empty instead of absent. */
   readonly lostDiskSeenBy: readonly NodeId[];
-  /** True while this member is not part of any quorum, because its folder was restored from a copy. */
   readonly isRestoring?: boolean;
+  /** Without a leader: whose folders this member waits for, and the way out. Undefined if an ordinary election will do. */
+  readonly obstacle?: string | undefined;
   /** Whether `recoverQuorum` has ever replaced the group's members. */
   readonly isRecovered?: boolean;
   /**
    * Whether this member has found, since it was opened, that the whole group continues from a copy, which may lack acknowledged
-   * writes: all voters had restored folders, or this is the first start after `beginFrom` or `recoverQuorum`.
+   * writes: the folders were adopted, or this is the first start after `beginFrom` or `recoverQuorum`.
    */
   readonly continuesFromCopy?: boolean;
-  /** True until the voters have confirmed that this member has forgotten no vote. Until then, it is not part of any quorum. */
+  /** True while this node is a voter whose folder has no vote yet, also before the group has begun. */
   readonly isUnconfirmed?: boolean;
   /**
    * On a leader: the index up to which a member's log is known to be durable and equal to the leader's log (matchIndex). On
    * other members: 0.
    */
   matchIndex(member: NodeId): number;
-  /** On a leader: whether a member has said in its last message that it is unconfirmed. */
+  /** On a leader: whether a voter has answered from a folder that has no vote yet. */
   isUncounted?(member: NodeId): boolean;
   /** On a leader: whether a voter would soon hand the leadership back, for example because of its links or its disk. */
   readonly isPoorLeader?: ((voter: NodeId) => boolean) | undefined;
@@ -62,8 +67,8 @@ export interface LeaderInspection {
 /** Options for a membership change. */
 export interface ChangeOptions extends Wait {
   /**
-   * Makes the change even if no majority of the new members responds. The group then waits until a majority is up. Default:
-   * false, which refuses such a change.
+   * Makes the change even if no majority of the new members responds. The group then waits until a majority is up. New voters that
+   * this majority needs must still answer once. Default: false, which refuses such a change.
    */
   readonly force?: boolean | undefined;
 }
@@ -102,9 +107,12 @@ export interface ConsensusStatus extends LogStatus {
   readonly witness: NodeId | null;
   /** How many voters make an entry committed. */
   readonly commitQuorum: number;
-  /** Members that know an earlier folder of this member. If there are any, this member is not part of any quorum. */
+  /**
+   * Members that list another folder for this voter, which was emptied or restored. It stays set until the leader has committed
+   * this folder's vote, so a node is not ready before.
+   */
   readonly lostDiskSeenBy?: readonly NodeId[];
-  /** True while this member is not part of any quorum, because its folder was restored from a copy. */
+  /** True while this member runs on a copy of its folder, and has not caught up or has no vote yet. */
   readonly isRestoring?: boolean;
   /**
    * True once a leader has reported that this node is not a member, or this node has removed itself as the leader. It ends when a
@@ -119,8 +127,8 @@ export interface ConsensusStatus extends LogStatus {
 
 export interface ConsensusEvents extends LogEvents {
   /**
-   * This member has started with an empty folder, but `member` knows an earlier folder of this member. This member is not part
-   * of any quorum until `addVoter` makes it a voter again. Without a listener, the error is printed.
+   * This voter has started with an empty folder, and `member` lists an earlier one. The leader gives it the vote back once it has
+   * caught up. Without a listener, the error becomes a warning.
    */
   "lost-disk": { readonly member: NodeId; readonly error: Error };
   /** On the leader: a member has fallen silent, or answers again. A new leader reports each member that answers. */
@@ -188,10 +196,7 @@ export interface Consensus<Command, Result, Query, Answer>
   promote(id: NodeId, wait?: ChangeOptions): Promise<void>;
   /** Removes a voter or learner. A leader that removes itself transfers the leadership. Warns if the node is no member. */
   remove(id: NodeId, wait?: ChangeOptions): Promise<void>;
-  /**
-   * Replaces a member. The new member catches up first, then the two are exchanged in one step. If a voter has lost its disk,
-   * make it a voter again by replacing it with itself: `replace(id, id)`.
-   */
+  /** Replaces a member. The new member catches up first, then the two are exchanged in one step. */
   replace(leaving: NodeId, joining: NodeId, address?: string, wait?: ChangeOptions): Promise<void>;
   status(): ConsensusStatus;
   /** Returns a function that removes the listener. */
@@ -201,8 +206,8 @@ export interface Consensus<Command, Result, Query, Answer>
   ): () => void;
   /**
    * Closes this member and deletes the log's data on its host. Resolves once the deletion is durable. An interrupted deletion
-   * continues when the log is opened again. A member that has forgotten its votes must not come back under the same id, so
-   * remove it from the group first. The files of a state machine on disk are not deleted. If the group was opened again
+   * continues when the log is opened again. A member that is opened again counts as a new
+   * folder. The files of a state machine on disk are not deleted. If the group was opened again
    * since, it only warns.
    */
   destroy(): Promise<void>;
@@ -225,8 +230,8 @@ export interface ConsensusHandle<Command, Result, Query, Answer>
    */
   read(query: Query, options?: ReadOptions): Promise<Answer>;
   /**
-   * Adds a running node, waits while it catches up, and makes it a voter. Also brings back a voter that has lost its disk or has a
-   * new address. Call it on any member. It can be repeated, several calls can run at once, and it continues under a new leader.
+   * Adds a running node, waits while it catches up, and makes it a voter. For a voter, it stores a new address, and waits until its
+   * folder has the vote. Call it on any member. It can be repeated, several calls can run at once, and it continues under a new leader.
    * Without `timeoutMs`, it waits as long as the node makes progress. Throws `TimeoutError`, `MembersChangeError`, `OptionError`,
    * `StoppedError`, the transport's error for an invalid address, or the signal's reason.
    */

@@ -8,7 +8,7 @@ export {
 } from "./core/bootstrap.ts";
 export { Log, logStart, type Position, sizeOf } from "./core/log.ts";
 export { LogReader } from "./core/log-reader.ts";
-export { Members, MembersHistory, votersExcept } from "./core/members.ts";
+export { type Folder, Members, MembersHistory, votersExcept } from "./core/members.ts";
 export type * from "./core/ordering-core.ts";
 export { Persistence } from "./core/persistence.ts";
 export {

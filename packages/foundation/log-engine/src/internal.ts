@@ -1,4 +1,5 @@
-export { drawGroupId, firstEntryHeadBytes, groupIdIn, weightOf, withoutGroupId } from "./core/bootstrap.ts";
+export { firstEntryHeadBytes, weightOf } from "./core/bootstrap.ts";
+export { anyFolder } from "./core/members.ts";
 export { FirstEntry } from "./gen/log.ts";
 export { GroupDisk } from "./groups/group-disk.ts";
 export { type GroupMember, type Groups, type GroupsParts, openGroups } from "./groups/groups.ts";

@@ -2,11 +2,10 @@
 export type { ConsensusProtocol } from "./consensus-protocol.ts";
 export { leaderIsAlive, restartElectionTimer } from "./core/election/election-timeout.ts";
 export { giveWay } from "./core/election/suspicion.ts";
+export { countVotes, hasVotedFor } from "./core/folders/counting.ts";
 export { LeaderCore } from "./core/leader-core.ts";
 export { checkLeaderOptions, defaultLeaderOptions, type LeaderOptions } from "./core/leader-options.ts";
 export { becomeFollower, becomeLeader, mayCampaign } from "./core/leadership.ts";
-export { isUnconfirmed } from "./core/lost-disks/disk-identity.ts";
-export { mayVoteFor } from "./core/lost-disks/restored-folder.ts";
 export { MemberState } from "./core/member-state.ts";
 export type { ChangeRefusal, WantedMembers } from "./core/membership/membership-changes.ts";
 export { flushProposals, onProposeRequest } from "./core/proposals/proposals.ts";
@@ -23,16 +22,18 @@ export { isOverdue } from "./core/timeouts.ts";
 export {
   AppendRequest,
   AppendResponse,
-  Greeting,
-  GreetingAnswer,
+  Continuation,
   HardState,
   Heartbeat,
   HeartbeatResponse,
+  Introduction,
   Proposal,
   ProposeRequest,
   ProposeResponse,
   ReadRequest,
   ReadResponse,
+  Removed,
+  RollCall,
   TimeoutNow,
   TransferRefused,
 } from "./gen/leader.ts";

@@ -1,4 +1,4 @@
-import { type Host, type NodeId, nextOpening } from "@coterie/host";
+import type { NodeId } from "@coterie/host";
 import type { Bootstrap, Configuration, Member } from "../gen/log.ts";
 
 /** The members at the first start of a group. */
@@ -33,27 +33,7 @@ export function firstMembersOf({ voters, commitQuorum }: Configuration): string 
 /** The size of a `FirstEntry` without a state. */
 export const firstEntryHeadBytes = 30;
 
-const idSeparator = "; group ";
-
-/** A random id for a new history, from 2 up. One process may begin a group twice, even within one tick of its clock. */
-export function drawGroupId(host: Pick<Host, "random" | "clock">, group: string): number {
-  const { random } = nextOpening(host, `group-id/${group}`);
-  return random.fork(`group-id/${group}/${host.clock.now()}`).between(2, 2 ** 31 - 1);
-}
-
-/** The id in the list of first members of a group with a single founder. */
-export function groupIdIn(firstMembers: string): number | undefined {
-  return Number(firstMembers.split(idSeparator)[1]) || undefined;
-}
-
-export function withoutGroupId(firstMembers: string): string {
-  return firstMembers.replace(new RegExp(`${idSeparator}\\d+`), "");
-}
-
-/**
- * The first record in a group's journal, which is written when this node starts for the first time. A single founder adds
- * `groupId` to the list of first members.
- */
+/** The first record in a group's journal, which is written when this node starts for the first time. */
 export function bootstrap(
   id: NodeId,
   {
@@ -64,7 +44,6 @@ export function bootstrap(
     commitQuorum,
     weights,
   }: FirstMembers & { readonly group: string },
-  groupId?: number,
 ): Bootstrap {
   const members: Member[] = [...voters].sort().map((voter) => ({
     id: voter,
@@ -75,9 +54,7 @@ export function bootstrap(
   }));
   const quorum = commitQuorum === undefined || voters.length === 0 ? {} : { commitQuorum };
   const begins: Configuration = { voters: members, outgoing: [], learners: [], ...quorum };
-  const suffix = voters.length === 1 && groupId !== undefined ? `${idSeparator}${groupId}` : "";
   // A node that will be added learns the initial members from its first configuration.
-  const configuration =
-    voters.length === 0 ? begins : { ...begins, firstMembers: firstMembersOf(begins) + suffix };
+  const configuration = voters.length === 0 ? begins : { ...begins, firstMembers: firstMembersOf(begins) };
   return { group, configuration, ...(id === witness ? { witness: true } : {}) };
 }

@@ -2,9 +2,22 @@ import type { NodeId } from "@coterie/host";
 import type { Configuration, Member } from "../gen/log.ts";
 import type { Quorum, Weights } from "./quorum.ts";
 
+/** The folder that a member runs on. */
+export interface Folder {
+  /** A random number, which is drawn anew whenever the folder may have forgotten a vote or an entry. */
+  readonly mark: number;
+  /** Whether the folder counts for a voter without a mark. */
+  readonly isOriginal: boolean;
+}
+
+/** In place of a mark: `recoverQuorum` has named a voter whose folder it could not know. */
+export const anyFolder = -1;
+
 /** A configuration with its index in the log, and the ids of its members. */
 export class Members implements Quorum {
   readonly index: number;
+  /** The index of the last configuration that has changed more than marks. */
+  readonly changedAt: number;
   readonly configuration: Configuration;
   readonly voters: readonly NodeId[];
   readonly outgoing: readonly NodeId[];
@@ -15,6 +28,8 @@ export class Members implements Quorum {
   readonly outgoingWeights: Weights | undefined;
   /** All nodes that receive the log. */
   readonly all: readonly NodeId[];
+  readonly #marks: Marks;
+  readonly #outgoingMarks: Marks;
   readonly #witnesses: ReadonlySet<NodeId>;
   /** The priorities of voters that may lead. Other members have priority 0. */
   readonly #priorities: ReadonlyMap<NodeId, number>;
@@ -24,7 +39,10 @@ export class Members implements Quorum {
   constructor(index: number, configuration: Configuration) {
     const ids = (members: readonly Member[]): NodeId[] => members.map(({ id }) => id);
     this.index = index;
+    this.changedAt = configuration.renews ?? index;
     this.configuration = configuration;
+    this.#marks = marksOf(configuration.voters);
+    this.#outgoingMarks = marksOf(configuration.outgoing);
     this.voters = ids(configuration.voters);
     this.outgoing = ids(configuration.outgoing);
     this.learners = ids(configuration.learners);
@@ -48,6 +66,30 @@ export class Members implements Quorum {
     return this.voters.includes(id) || this.outgoing.includes(id);
   }
 
+  /** Whether the configuration is joint only because marks are being replaced. */
+  get isRenewing(): boolean {
+    return this.isJoint && this.configuration.renews !== undefined;
+  }
+
+  /** The mark that is listed for a voter. In a joint configuration, the new voters' list comes first. */
+  markOf(id: NodeId): number | undefined {
+    return (this.#marks.has(id) ? this.#marks : this.#outgoingMarks).get(id);
+  }
+
+  /** Whether a folder has the vote of `id` among the voters, or among the outgoing ones. */
+  counts(id: NodeId, folder: Folder | undefined, isOutgoing: boolean): boolean {
+    const marks = isOutgoing ? this.#outgoingMarks : this.#marks;
+    const mark = marks.get(id);
+    if (mark === undefined) return marks.has(id) && folder?.isOriginal !== false;
+    return mark === folder?.mark || mark === anyFolder;
+  }
+
+  /** Whether `id` is a voter, and this folder has its vote in each list that names it. */
+  lists(id: NodeId, folder: Folder | undefined): boolean {
+    if (!this.#outgoingMarks.has(id)) return this.counts(id, folder, false);
+    return this.counts(id, folder, true) && (!this.#marks.has(id) || this.counts(id, folder, false));
+  }
+
   /** The voter that holds no commands, if there is one. */
   get witness(): NodeId | null {
     return this.voters.find((id) => this.isWitness(id)) ?? null;
@@ -67,6 +109,14 @@ export class Members implements Quorum {
     const rank = this.#ranks.indexOf(this.priority(id));
     return rank < 0 ? this.#ranks.length : rank;
   }
+}
+
+type Marks = ReadonlyMap<NodeId, number | undefined>;
+
+const noMarks: Marks = new Map();
+
+function marksOf(voters: readonly Member[]): Marks {
+  return voters.length === 0 ? noMarks : new Map(voters.map(({ id, mark }) => [id, mark]));
 }
 
 /** Undefined if the votes are not weighted. */
@@ -96,11 +146,6 @@ export class MembersHistory {
     return this.#history.findLast((members) => members.index <= index) ?? this.#history[0]!;
   }
 
-  /** The known configurations up to `index`, in order. */
-  upTo(index: number): readonly Members[] {
-    return this.#history.filter((members) => members.index <= index);
-  }
-
   add(members: Members): void {
     this.#history.push(members);
   }
@@ -115,6 +160,11 @@ export class MembersHistory {
   /** Drops older configurations, which are no longer needed once everything up to `index` is applied. */
   forgetBefore(index: number): void {
     while (this.#history.length > 1 && this.#history[1]!.index <= index) this.#history.shift();
+  }
+
+  /** Replaces the oldest configuration, and keeps the later ones. */
+  replaceFirst(base: Members): void {
+    this.#history[0] = base;
   }
 
   reset(base: Members): void {

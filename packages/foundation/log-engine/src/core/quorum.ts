@@ -44,14 +44,18 @@ export function electionQuorum(voters: number, commitQuorum: number = majority(v
   return Math.max(majority(voters), voters - commitQuorum + 1);
 }
 
-/** Decides a vote from the responses that have arrived. */
-export function tally(quorum: Quorum, votes: ReadonlyMap<NodeId, boolean>): Tally {
+/** Decides a vote from the responses that have arrived. `outgoingVotes` are those that count among the outgoing voters. */
+export function tally(
+  quorum: Quorum,
+  votes: ReadonlyMap<NodeId, boolean>,
+  outgoingVotes: ReadonlyMap<NodeId, boolean> = votes,
+): Tally {
   const { voters, outgoing, commitQuorum, outgoingCommitQuorum, weights, outgoingWeights } = quorum;
   const one = weights ? weigh(weights, votes) : tallyOf(voters, commitQuorum, votes);
   if (outgoing.length === 0) return one;
   const other = outgoingWeights
-    ? weigh(outgoingWeights, votes)
-    : tallyOf(outgoing, outgoingCommitQuorum, votes);
+    ? weigh(outgoingWeights, outgoingVotes)
+    : tallyOf(outgoing, outgoingCommitQuorum, outgoingVotes);
   if (one === "lost" || other === "lost") return "lost";
   return one === "won" && other === "won" ? "won" : "pending";
 }
@@ -93,11 +97,17 @@ function tallyOf(
  * The largest value that a commit quorum has reached, given each voter's value. 0 without voters. Also confirms a leader: while
  * a commit quorum follows this leader, no election quorum can elect another leader.
  */
-export function reachedByQuorum(quorum: Quorum, reached: (voter: NodeId) => number): number {
+export function reachedByQuorum(
+  quorum: Quorum,
+  reached: (voter: NodeId, isOutgoing?: boolean) => number,
+): number {
   const { voters, outgoing, commitQuorum, outgoingCommitQuorum, weights, outgoingWeights } = quorum;
   const one = reachedBySome(voters, commitQuorum, weights, reached);
   if (outgoing.length === 0) return one;
-  return Math.min(one, reachedBySome(outgoing, outgoingCommitQuorum, outgoingWeights, reached));
+  const other = reachedBySome(outgoing, outgoingCommitQuorum, outgoingWeights, (voter) =>
+    reached(voter, true),
+  );
+  return Math.min(one, other);
 }
 
 function reachedBySome(

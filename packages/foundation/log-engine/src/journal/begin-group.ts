@@ -1,5 +1,5 @@
 import { type Host, TimeoutError, type Wait } from "@coterie/host";
-import { bootstrap, drawGroupId } from "../core/bootstrap.ts";
+import { bootstrap } from "../core/bootstrap.ts";
 import type { StateCopy } from "../node/applying/apply-pause.ts";
 import { Checks } from "../options.ts";
 import type { Protocol } from "../protocol.ts";
@@ -21,7 +21,7 @@ export async function storeFirstSnapshot(
   };
   checkObstacle();
   const deadline = host.clock.now() + timeoutMs;
-  const { configuration } = bootstrap(host.id, { group, voters: [host.id] }, drawGroupId(host, group));
+  const { configuration } = bootstrap(host.id, { group, voters: [host.id] });
   const snapshots = await GroupSnapshots.open(host, protocol, group, false);
   await snapshots.clear();
   const meta = { index, term, time, version, configuration, configurationIndex: 0 };

@@ -75,7 +75,7 @@ export class GroupJournal {
    */
   static async open(
     host: Host,
-    { name, errors }: Protocol,
+    { name, errors, trustsMembers }: Protocol,
     bootstrap: Bootstrap,
     sizes: {
       readonly segmentBytes: number;
@@ -134,11 +134,15 @@ export class GroupJournal {
       ? undefined
       : Math.max(host.epoch, (found.bootstrap?.life ?? sizes.destroyedEpoch ?? 0) + 1);
     // The caller's voters and quorums only count until the log has entries. After that, the log contains the members.
-    const configuration = ((recovery.lastIndex > 0 && found.bootstrap) || bootstrap).configuration!;
+    const keepsStored = recovery.lastIndex > 0 || bootstrap.configuration!.voters.length === 0;
+    const configuration = ((keepsStored && found.bootstrap) || bootstrap).configuration!;
     const value = { ...bootstrap, configuration, life: epoch };
     const record: JournalRecord = { record: { $case: "bootstrap", value } };
     try {
-      if (found.bootstrap) checkBootstrap(found.bootstrap, value, errors);
+      const hasNewVoters = found.bootstrap !== undefined && votersIn(found.bootstrap) !== votersIn(value);
+      // The founders of Raft, Paxos and Zab compare their lists themselves, so a mistaken one can be corrected.
+      if (hasNewVoters && !trustsMembers) throw otherVoters(found.bootstrap!, value, errors);
+      if (found.bootstrap) checkKind(found.bootstrap, value, errors);
       else if (sizes.refusalIfNew) throw sizes.refusalIfNew;
       const hasNewLimits = compareWithLastStart(
         host,
@@ -147,7 +151,7 @@ export class GroupJournal {
         found.bootstrap?.sessionLimits,
       );
       // This must be durable before the log sends anything, so that the count is never reused.
-      if (epoch !== undefined || found.bootstrap === undefined || hasNewLimits)
+      if (epoch !== undefined || found.bootstrap === undefined || hasNewLimits || hasNewVoters)
         await journal.append([JournalRecord.encode(record).finish()]);
     } catch (error) {
       await journal[Symbol.asyncDispose]();
@@ -331,13 +335,16 @@ export function segmentBytesFor({
   return Math.ceil(Math.max(segmentBytes, least) / pageBytes) * pageBytes;
 }
 
-function checkBootstrap(found: Bootstrap, wanted: Bootstrap, { GroupStateError }: LogErrors): void {
-  const names = ({ configuration }: Bootstrap): string =>
-    (configuration && firstMembersOf(configuration)) || "none (added later)";
-  if (names(found) !== names(wanted))
-    throw new GroupStateError(
-      `This folder belongs to group ${found.group} that began with voters ${names(found)}, not ${names(wanted)}. This node has no entry of the group yet, so pass the options of its first start. To add it to a running group, start it with an empty folder and voters: [], then call addVoter.`,
-    );
+const votersIn = ({ configuration }: Bootstrap): string =>
+  (configuration && firstMembersOf(configuration)) || "none (added later)";
+
+function otherVoters(found: Bootstrap, wanted: Bootstrap, { GroupStateError }: LogErrors): Error {
+  return new GroupStateError(
+    `This folder belongs to group ${found.group} that began with voters ${votersIn(found)}, not ${votersIn(wanted)}. This node has no entry of the group yet, so pass the options of its first start.`,
+  );
+}
+
+function checkKind(found: Bootstrap, wanted: Bootstrap, { GroupStateError }: LogErrors): void {
   if (Boolean(found.witness) !== Boolean(wanted.witness))
     throw new GroupStateError(
       found.witness

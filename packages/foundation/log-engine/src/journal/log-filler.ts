@@ -1,6 +1,6 @@
 import type { Host, NodeId } from "@coterie/host";
 import type { openJournal } from "@coterie/storage";
-import { bootstrap, drawGroupId } from "../core/bootstrap.ts";
+import { bootstrap } from "../core/bootstrap.ts";
 import { logStart, type Position, positionOf } from "../core/log.ts";
 import { type Entry, EntryKind } from "../gen/log.ts";
 import type { GroupMember } from "../groups/groups.ts";
@@ -33,7 +33,7 @@ export class LogFiller implements GroupMember {
   ): Promise<LogFiller> {
     const { group, ...sizes } = options;
     const { latest } = await GroupSnapshots.open(host, protocol, group, false);
-    const first = bootstrap(host.id, { group, voters: [host.id] }, drawGroupId(host, group));
+    const first = bootstrap(host.id, { group, voters: [host.id] });
     const { journal } = await GroupJournal.open(host, protocol, first, sizes, open);
     const start = positionOf(durable ?? latest?.meta ?? logStart);
     if (durable)

@@ -76,7 +76,7 @@ export interface OpenParts<Message, Command, Result, Query, Answer> {
 export async function openLog<Message, Command, Result, Query, Answer, Node>(
   host: Host,
   parts: OpenParts<Message, Command, Result, Query, Answer>,
-  make: (opened: Opened<Message, Command, Result, Query, Answer>) => Node,
+  make: (opened: Opened<Message, Command, Result, Query, Answer>) => Node | Promise<Node>,
 ): Promise<Node> {
   const { protocol, options, messages } = parts;
   const checks = new Checks(protocol.errors);
@@ -114,7 +114,7 @@ export async function openLog<Message, Command, Result, Query, Answer, Node>(
     try {
       const { epoch } = durable.journal;
       if (!isWitness) warnIfShared(host, options.group, inMemory ?? machine);
-      return make({
+      return await make({
         host,
         epoch,
         protocol,

@@ -1,6 +1,8 @@
-import { withoutGroupId } from "@coterie/log-engine/internal";
+import type { NodeId } from "@coterie/host";
+import type { Configuration } from "@coterie/log-engine";
+import { withoutGroupId } from "../legacy/birth.ts";
 
-// The list of first members is a text: the founders, then the id of a single founder's group, then the last recovery.
+// The list of first members is a text: the founders, then the last recovery.
 
 const separator = "; recovered in term ";
 
@@ -23,4 +25,11 @@ export function recoveredIn(firstMembers: string | undefined): number {
 export function foundersIn(firstMembers: string | undefined): string | undefined {
   const first = withoutRecovery(firstMembers);
   return first === undefined ? undefined : withoutGroupId(first);
+}
+
+/** The ids of the founders and members of a configuration. */
+export function idsIn({ voters, outgoing, learners, firstMembers }: Configuration): NodeId[] {
+  const founders = foundersIn(firstMembers)?.split(", ") ?? [];
+  const members = [...voters, ...outgoing, ...learners].map(({ id }) => id);
+  return [...new Set([...founders.map((text) => text.split(/[ ;]/)[0]!), ...members])];
 }

@@ -1,5 +1,6 @@
 import type { NodeId } from "@coterie/host";
 import { nextInstant } from "@coterie/log-engine";
+import type { Heartbeat } from "../gen/leader.ts";
 import type { Progress } from "./replication/progress.ts";
 import type { ReplicationState } from "./replication-state.ts";
 
@@ -27,7 +28,7 @@ export function sendHeartbeat(s: ReplicationState, peer: NodeId, progress: Progr
   const rests = s.quiescence.restsFrom !== null && holdsEverything(s, progress);
   const value = {
     leaderCommit,
-    ...commitTermFor(s, leaderCommit),
+    ...acknowledgement(s, peer, leaderCommit),
     round: s.reads.round,
     firstMembers: firstMembersFor(s, progress),
     ...(rests ? { rest: true } : {}),
@@ -37,9 +38,10 @@ export function sendHeartbeat(s: ReplicationState, peer: NodeId, progress: Progr
   s.send(peer, { $case: "heartbeat", value });
 }
 
-/** The term of the entry that a heartbeat names; 0 if it is unknown. The field also shows that this leader answers greetings. */
-export function commitTermFor(s: ReplicationState, index: number): { readonly commitTerm?: number } {
-  return s.options.marksFolder ? { commitTerm: s.log.term(index) ?? 0 } : {};
+/** Lets the follower check that it still has the entry that a heartbeat names. */
+function acknowledgement(s: ReplicationState, peer: NodeId, index: number): Partial<Heartbeat> | undefined {
+  const acknowledgedBy = index > 0 ? s.heard.get(peer)?.mark : undefined;
+  return acknowledgedBy === undefined ? undefined : { acknowledgedBy, commitTerm: s.log.term(index) ?? 0 };
 }
 
 /** When the next heartbeats are due. On a host with many groups, all groups send them at the same time, to share messages. */

@@ -10,11 +10,12 @@ import type {
   SnapshotOrigin,
   StoredEffect,
 } from "@coterie/log-engine";
-import type { Greeting, GreetingAnswer, Heartbeat, HeartbeatResponse, TimeoutNow } from "../gen/leader.ts";
+import type { Heartbeat, HeartbeatResponse, RollCall, TimeoutNow } from "../gen/leader.ts";
+import { takeContinuation } from "../legacy/continuation.ts";
 import {
+  campaignSoon,
   postponedCampaignAt,
   promiseEnd,
-  restartElectionTimer,
   waitsForLeader,
 } from "./election/election-timeout.ts";
 import { comparePriorities, otherPrioritiesOf } from "./election/founders-priorities.ts";
@@ -28,27 +29,18 @@ import {
 import { quietTransferAt, transferToPreferred } from "./election/preferred-leader.ts";
 import { campaignEarly, earlyCampaignAt, notePromise, onSuspected, suspect } from "./election/suspicion.ts";
 import { recoveredIn } from "./fingerprint.ts";
+import { followAdoption } from "./folders/adoption.ts";
+import { groupIdOf, learnHistory, logIdOf } from "./folders/charter.ts";
+import { isUncounted, noteFolder } from "./folders/counting.ts";
+import { advanceFounding, isObstructed } from "./folders/founding.ts";
+import { obstacleOf } from "./folders/obstacle.ts";
+import { isUnlisted, noteListing, watchOwnVote } from "./folders/own-folder.ts";
+import { renewMarks } from "./folders/renewal.ts";
+import { callRoll, onRollCall, report, rollCallAt } from "./folders/roll-call.ts";
 import { becomeFollower, checkQuorum, followLeader, forgetLeader, isUnresponsive } from "./leadership.ts";
-import {
-  finishStop,
-  onRivalMessage,
-  takeContinuationWithTerm,
-  takeLeadersContinuation,
-} from "./lost-disks/continuation.ts";
-import { lostDiskSeenBy, waitsForAllTimeouts } from "./lost-disks/disk-identity.ts";
-import {
-  askForMarks,
-  greet,
-  greetAgain,
-  greetFounder,
-  onGreetingMessage,
-  tryToConfirm,
-} from "./lost-disks/greetings.ts";
-import { isFromBeforeRecovery } from "./lost-disks/recovered-group.ts";
-import { isFromBeforeRestore } from "./lost-disks/restored-folder.ts";
 import type { MemberState } from "./member-state.ts";
 import { isFromAnotherGroup, judgeDisagreement } from "./membership/disagreement.ts";
-import { groupIdOf, joinIfMember, learnGroupId } from "./membership/first-members.ts";
+import { hasOtherFirstMembers, joinIfMember } from "./membership/first-members.ts";
 import {
   type ChangeRefusal,
   changeMembers,
@@ -58,6 +50,7 @@ import {
   reachOf,
   type WantedMembers,
 } from "./membership/membership-changes.ts";
+import { isFromBeforeRecovery } from "./membership/recovered-group.ts";
 import {
   flushProposals,
   holdProposals,
@@ -72,7 +65,6 @@ import { applyCommitted } from "./replication/applying.ts";
 import { type FollowerStatus, followerStatus } from "./replication/follower-status.ts";
 import {
   advanceCommit,
-  noteWhetherItCounts,
   onAppendRequest,
   onAppendResponse,
   onHeartbeat,
@@ -106,14 +98,8 @@ export abstract class LeaderCore<
 
   constructor(state: MemberState<Body, Own>) {
     this.s = state;
-    restartElectionTimer(state);
-    // A group with a single member does not wait for an election timeout.
-    const { identity, members } = state;
-    if (members.all.length === 1 && members.all[0] === state.id)
-      state.electionDeadline = Math.max(state.group?.listensUntil ?? state.now, promiseEnd(state));
-    if (state.wasStopped)
-      state.electionDeadline = state.now + waitsForAllTimeouts * state.options.electionTimeoutMs;
-    if (identity !== null && (!identity.isIntroduced || identity.copies?.restored)) greet(state);
+    campaignSoon(state);
+    watchOwnVote(state);
     state.membersChanged();
   }
 
@@ -137,21 +123,8 @@ export abstract class LeaderCore<
   protected hardStateStored(): void {}
 
   get inspection(): LeaderInspection {
-    const {
-      id,
-      role,
-      term,
-      vote,
-      leader,
-      commit,
-      log,
-      members,
-      persistence,
-      progress,
-      quiescence,
-      identity,
-    } = this.s;
-    const seenBy = identity === null || identity.isConfirmed ? [] : lostDiskSeenBy(identity);
+    const { s } = this;
+    const { id, role, term, vote, leader, commit, log, members, persistence, progress, folder } = s;
     return {
       id,
       role,
@@ -163,15 +136,19 @@ export abstract class LeaderCore<
       members,
       stableIndex: persistence.stable,
       hardStateIsDurable: persistence.stateIsDurable,
-      isQuiet: quiescence.quiet,
-      electionDeadline: this.s.electionDeadline,
-      isUnconfirmed: identity !== null && !identity.isConfirmed,
+      isQuiet: s.quiescence.quiet,
+      electionDeadline: s.electionDeadline,
+      folder,
+      historyId: groupIdOf(s),
+      isUnconfirmed: s.lostDiskSeenBy.length > 0 || isUnlisted(s),
       isRecovered: recoveredIn(members.configuration.firstMembers) > 0,
-      continuesFromCopy: identity?.copies?.continuesFromCopy === true,
-      isRestoring: Boolean(identity?.copies?.restored),
-      lostDiskSeenBy: seenBy,
-      isUncounted: (member) => progress.get(member)?.isUnconfirmed === true,
-      isPoorLeader: this.s.options.successors?.isPoorLeader,
+      continuesFromCopy: s.continuesFromCopy,
+      isRestoring: folder.isCopy,
+      lostDiskSeenBy: s.lostDiskSeenBy,
+      obstacle: leader === null && s.options.marksFolder ? obstacleOf(s) : undefined,
+      isUncounted: (member) =>
+        progress.has(member) && (isUncounted(s, member) || members.markOf(member) === 0),
+      isPoorLeader: s.options.successors?.isPoorLeader,
       matchIndex: (member) => progress.get(member)?.match ?? 0,
     };
   }
@@ -186,7 +163,7 @@ export abstract class LeaderCore<
       s.electionDeadline,
       s.heartbeatDeadline,
       s.handover?.deadline ?? Number.POSITIVE_INFINITY,
-      s.identity?.deadline ?? Number.POSITIVE_INFINITY,
+      rollCallAt(s),
     );
     if (s.role === "leader") return Math.min(own, s.commitNotices.deadline, quietTransferAt(s));
     const reads = Math.min(own, s.reads.deadline, earlyCampaignAt(s), postponedCampaignAt(s));
@@ -198,8 +175,7 @@ export abstract class LeaderCore<
   advance(now: number): void {
     const { s } = this;
     s.now = now;
-    greetAgain(s);
-    tryToConfirm(s);
+    if (now >= rollCallAt(s)) callRoll(s);
     if (now >= s.heartbeatDeadline) sendDueHeartbeats(s);
     if (now >= quietTransferAt(s)) transferToPreferred(s);
     if (now >= postponedCampaignAt(s)) this.campaign(now);
@@ -211,51 +187,69 @@ export abstract class LeaderCore<
 
   receive(from: NodeId, message: LeaderMessage<Body>, now: number): void {
     const { s } = this;
+    const { body, mark, toMark } = message;
     s.now = now;
-    const { body, term } = message;
-    if (body === undefined || onRivalMessage(s, from, message, isLeaders(body))) return;
-    if (this.#refusesOtherGroup(from, message, body) || isFromBeforeRecovery(s, from, message)) return;
-    if (onGreetingMessage(s, from, message) || onQuorumRead(s, from, body, term)) return;
-    wakeOnMessage(s, from, message);
-    if (this.isDisruptive(from, term, withoutLateTransfer(s, body, message.transferTerm))) return;
-    if (term > s.term) takeContinuationWithTerm(s, from, message);
-    // A later term makes any member a follower.
-    if (term > s.term && this.hasBegun(body)) becomeFollower(s, term, isLeaders(body) ? from : null);
-    if (term < s.term) return this.#answerStale(from, body);
-    if (isLeaders(body)) learnGroupId(s, message.groupId);
-    if (s.role === "leader") {
-      if (isFromBeforeRestore(s, from, message)) return;
-      noteWhetherItCounts(s, from, message);
-    }
-    this.#handle(from, message, body as LeaderBody);
-    if (isLeaders(body)) takeLeadersContinuation(s, message);
+    if (body === undefined || (toMark !== undefined && toMark !== s.folder.mark)) return;
+    s.asker = from;
+    s.askerMark = mark;
+    if (this.#admits(from, message, body)) this.#receive(from, message, body);
+    s.asker = undefined;
   }
 
-  /** Refuses a message from a member with other first members or another history. Returns false for any other message. */
-  #refusesOtherGroup(from: NodeId, message: LeaderMessage<Body>, body: Body): boolean {
+  /** Whether a message is of this member's group. Notes what it shows about both folders. */
+  #admits(from: NodeId, message: LeaderMessage<Body>, body: Body): boolean {
     const { s } = this;
-    const { firstMembers: there, inUse = false } = body.value as Partial<GreetingAnswer>;
-    joinIfMember(s, from, message, there);
+    const { firstMembers: there } = body.value as Partial<RollCall>;
     const isLeader = isLeaders(body);
-    if (!isFromAnotherGroup(s, message, there, isLeader)) return false;
-    const here = s.members.configuration.firstMembers;
-    const refusal = here === undefined ? undefined : this.#refusal(body, here);
-    const no = this.refused(body);
-    const isRefusal = body.$case === "greetingAnswer" || no !== undefined;
-    const kind = isRefusal ? "refusal" : refusal !== undefined ? "request" : isLeader ? "leader" : "other";
-    const { counts, ...verdict } = judgeDisagreement(s, { from, kind, there, isInUse: inUse });
-    if (counts) s.disagreeing.add(from);
-    if (refusal !== undefined) s.send(from, refusal);
-    s.ask({ type: "disagreement", with: from, ...verdict });
-    if (no !== undefined) this.handleMessage(from, s.term, no);
+    if (!isLeader && message.groupId === undefined && isObstructed(s)) return false;
+    joinIfMember(s, from, message, there);
+    followAdoption(s, message);
+    // Adopted folders compare their histories themselves.
+    const isOfAdoption = body.$case === "rollCall" && s.leader === null && s.folder.isCopy;
+    const isForeign = isOfAdoption
+      ? hasOtherFirstMembers(s, there)
+      : isFromAnotherGroup(s, from, message, there, isLeader);
+    if (isForeign) this.#refuse(from, message, body, there);
+    if (isForeign || (body.$case !== "rollCall" && isFromBeforeRecovery(s, from, message))) return false;
+    if (s.disagreeing.size > 0) s.disagreeing.delete(from);
+    noteFolder(s, from, message);
+    if (message.introduction !== undefined) noteListing(s, from, message.introduction);
     return true;
   }
 
-  #refusal(body: Body, firstMembers: string): Body | LeaderBody | undefined {
-    if (body.$case !== "greeting") return this.refusal(body, firstMembers);
-    const { mark } = body.value as Greeting;
-    const { isInUse = false } = this.s;
-    return { $case: "greetingAnswer", value: { mark, stranger: false, firstMembers, inUse: isInUse } };
+  #refuse(from: NodeId, message: LeaderMessage<Body>, body: Body, there: string | undefined): void {
+    const { s } = this;
+    const { firstMembers: here } = s.members.configuration;
+    const { asks, lastIndex = 0 } = (body.$case === "rollCall" ? body.value : {}) as Partial<RollCall>;
+    const no = this.refused(body);
+    const kind = no !== undefined || asks === false ? "refusal" : isLeaders(body) ? "leader" : "other";
+    const { introduction } = message;
+    const verdict = judgeDisagreement(s, { from, kind, there, isInUse: lastIndex > 0, introduction });
+    if (kind === "refusal") s.disagreeing.set(from, s.now);
+    const refusal = asks || kind === "leader" ? report(s, false) : here && this.refusal(body, here);
+    if (refusal) s.send(from, refusal);
+    s.ask({ type: "disagreement", with: from, ...verdict });
+    if (no !== undefined) this.handleMessage(from, s.term, no);
+  }
+
+  #receive(from: NodeId, message: LeaderMessage<Body>, body: Body): void {
+    const { s } = this;
+    const { term, groupId = message.charterId } = message;
+    if (body.$case === "rollCall") return onRollCall(s, from, message, body.value as RollCall);
+    if (onQuorumRead(s, from, body, term)) return;
+    wakeOnMessage(s, from, message);
+    if (this.isDisruptive(from, term, withoutLateTransfer(s, body, message.transferTerm))) return;
+    // A candidate must not take over entries that were appended under another charter.
+    const isOtherLog =
+      groupId !== undefined && (s.log.lastIndex === 0 || groupId !== (logIdOf(s) ?? groupId));
+    const no = isOtherLog ? this.refused(body) : undefined;
+    if (no !== undefined) return this.handleMessage(from, s.term, no);
+    if (term >= s.term) takeContinuation(s, message);
+    // A later term makes any member a follower.
+    if (term > s.term && this.hasBegun(body)) becomeFollower(s, term, isLeaders(body) ? from : null);
+    if (term < s.term) return this.#answerStale(from, body);
+    if (isLeaders(body)) learnHistory(s, message, message.introduction?.charter);
+    this.#handle(from, message, body as LeaderBody);
   }
 
   /** Tells the sender about the later term. Otherwise the sender would never learn why it gets no responses. */
@@ -356,7 +350,7 @@ export abstract class LeaderCore<
   campaign(now: number): void {
     this.#wake(now);
     const { s } = this;
-    if (s.role === "leader" || (s.wasStopped && s.leader === null)) return;
+    if (s.role === "leader") return;
     s.wantsToCampaign = now < promiseEnd(s);
     if (!s.wantsToCampaign) this.elect();
   }
@@ -400,7 +394,18 @@ export abstract class LeaderCore<
   peerChanged(id: NodeId, isAlive: boolean, now: number): void {
     this.s.now = now;
     peerChanged(this.s, id, isAlive);
-    if (isAlive) greetFounder(this.s, id);
+  }
+
+  /** Called once all peers have agreed to the latest `ask-peers`. */
+  peersAgreed(now: number): void {
+    const { s } = this;
+    s.now = now;
+    if (s.rollCalls.peers === "asked") s.rollCalls.peers = "agreed";
+  }
+
+  /** When a node has last refused this member, because it has another group of this name. */
+  refusedAt(id: NodeId): number | undefined {
+    return this.s.disagreeing.get(id);
   }
 
   membersAt(index: number): Members {
@@ -417,7 +422,7 @@ export abstract class LeaderCore<
     if (progress === undefined) return undefined;
     const follows = progress.state === "replicate" && progress.match > 0;
     const isHeard = mayBeAlive(s, id) || s.now - progress.lastContact < timeoutFor(s, id);
-    return follows && isHeard && !progress.isUnconfirmed
+    return follows && isHeard && !isUncounted(s, id)
       ? Math.max(0, s.commit - progress.match)
       : Number.POSITIVE_INFINITY;
   }
@@ -439,7 +444,6 @@ export abstract class LeaderCore<
     const { s } = this;
     s.now = now;
     s.persistence.completed(ticket, last, s.log);
-    if (s.persistence.stateIsDurable) finishStop(s);
     this.hardStateStored();
     advanceCommit(s);
   }
@@ -482,7 +486,7 @@ export abstract class LeaderCore<
 
   install(from: NodeId, meta: SnapshotMeta, now: number, origin?: SnapshotOrigin): void {
     this.s.now = now;
-    learnGroupId(this.s, origin?.groupId);
+    if (origin !== undefined) learnHistory(this.s, origin);
     installSnapshot(this.s, from, meta);
   }
 
@@ -493,9 +497,10 @@ export abstract class LeaderCore<
 
   drain(): readonly LogCoreEffect<LeaderMessage<Body>, LeaderEffect | Own>[] {
     const { s } = this;
-    tryToConfirm(s);
-    askForMarks(s);
+    if (s.leader === null) advanceFounding(s);
     if (s.role === "leader") advanceTransfer(s);
+    if (s.role === "leader") renewMarks(s);
+    watchOwnVote(s);
     flushProposals(s);
     flushReads(s);
     if (s.role === "leader") replicate(s);

@@ -1,6 +1,7 @@
 import type { NodeId } from "@coterie/host";
 import type { LogErrors } from "@coterie/log-engine";
 import type { Links } from "@coterie/log-engine/internal";
+import type { Registration } from "@coterie/node-kit/internal";
 
 /** Options that a group may set. Durations are in milliseconds, sizes in bytes. */
 export interface TuningOptions {
@@ -46,33 +47,17 @@ export interface LeaderOptions extends Required<TuningOptions> {
   readonly id: NodeId;
   /** A number that is higher in each new process of this node (`Host.epoch`). */
   readonly epoch: number;
-  /** Whether members identify each other's folders by random marks, so that a member that has lost its disk does not vote. */
+  /** Whether voters are folders with marks. Otherwise any node with a voter's id counts, as in the papers. */
   readonly marksFolder: boolean;
-  /** The number of the start at which this node's folder was found to be restored from a copy (`Host.restoredAt`). */
+  /** As in `Host`. */
   readonly restoredAt?: number | undefined;
-  /** Without this, a restored member asks only the members in its copy. */
-  readonly afterRestore?: AfterRestore | undefined;
+  readonly isAdopted?: boolean | undefined;
   /** By how much an election raises the term. Default: 1. */
   readonly termStep?: number | undefined;
-  /** Whether a member with a new folder is confirmed only by all voters, unless it follows a leader. */
+  /** With false, a majority of the first voters begins the group. Default: true. */
   readonly needsAllFounders?: boolean | undefined;
-  /** Without this, the group has no id, and its log does not say where it began. */
-  readonly founding?:
-    | {
-        /** The data of the first entry, in case this member becomes the first leader. */
-        readonly firstEntry: Uint8Array | undefined;
-        /** Whether the option `voters` of this start names this member. */
-        readonly isListed?: boolean | undefined;
-        /** Whether a single founder with a new folder first listens for an earlier group of its own. */
-        readonly listens: boolean;
-        /** How long it listens. Default: one election timeout. */
-        readonly listensMs?: number | undefined;
-        /** Whether a voter runs, but refuses all links with this node because it knows other folders of the same ids. */
-        readonly isRefusedBy?: ((voter: NodeId) => boolean) | undefined;
-        /** Whether the host forbids new groups now (`Host.foundingObstacle`). */
-        readonly hasObstacle?: (() => boolean) | undefined;
-      }
-    | undefined;
+  /** Without this, a founder asks no peers, and the first entry has no state. */
+  readonly founding?: FoundingOptions | undefined;
   /** Whether the size of the state replaces a smaller `catchUpBytesMax`. */
   readonly scalesCatchUp?: boolean;
   /** Whether a leader takes a lease only while it gets lease reads. Without a lease, followers can act on hints at once. */
@@ -88,13 +73,20 @@ export interface LeaderOptions extends Required<TuningOptions> {
   readonly quiescence: QuiescenceOptions | null;
 }
 
-/** What a host knows about nodes that may have joined a group after its folder was copied. */
-export interface AfterRestore {
-  /** Until this time, a member listens for the host's peers. The groups of a host share it. */
-  readonly listensUntil: number;
-  readonly peerCount: () => number;
-  /** The nodes that have sent messages to the group before it was open. */
-  readonly senders: readonly NodeId[];
+/** What a member needs from its host to begin a group. */
+export interface FoundingOptions {
+  /** The group's name in the host's register. */
+  readonly name: string;
+  /** The data of the first entry, in case this member becomes the first leader. */
+  readonly firstEntry: (groupId: number) => Uint8Array | undefined;
+  /** Whether the option `voters` of this start names this member. */
+  readonly isListed: boolean;
+  /** As in `Registration`. */
+  readonly mark?: number | undefined;
+  readonly recorded?: ReadonlyMap<NodeId, number> | undefined;
+  readonly awaitedPeers?: (() => Registration["awaited"] | undefined) | undefined;
+  /** Whether the host forbids new groups now (`Host.foundingObstacle`). */
+  readonly hasObstacle?: (() => boolean) | undefined;
 }
 
 /** What a node has measured about the voters to which it could hand over. */

@@ -1,12 +1,13 @@
 import type { NodeId } from "@coterie/host";
-import { type Entry, EntryKind, reachedByQuorum, sizeOf } from "@coterie/log-engine";
+import { type Entry, EntryKind, sizeOf } from "@coterie/log-engine";
 import { restartElectionTimer } from "./election/election-timeout.ts";
 import { transferToPreferred } from "./election/preferred-leader.ts";
+import { firstEntry } from "./folders/charter.ts";
+import { reachedByFolders } from "./folders/counting.ts";
+import { isObstructed } from "./folders/founding.ts";
+import { RollCalls } from "./folders/roll-call.ts";
 import { sendHeartbeats } from "./heartbeats.ts";
-import { isUnconfirmed } from "./lost-disks/disk-identity.ts";
-import { isRefusedFounder } from "./lost-disks/refused-founder.ts";
 import { beginQuietly, noteActivity } from "./quiescence.ts";
-import { Progress } from "./replication/progress.ts";
 import type { ReplicationState } from "./replication-state.ts";
 import { isOverdue } from "./timeouts.ts";
 
@@ -21,8 +22,9 @@ export function becomeFollower(s: ReplicationState, term: number, leader: NodeId
   s.leader = leader;
   s.heartbeatDeadline = Number.POSITIVE_INFINITY;
   s.progress.clear();
-  s.identity?.copies?.returning.clear();
   s.probed.clear();
+  for (const id of s.heard.keys()) if (!s.members.all.includes(id)) s.heard.delete(id);
+  if (leader !== null) s.rollCalls = new RollCalls();
   endCandidacy(s);
   s.handover = null;
   s.quiescence.end(s.now);
@@ -31,7 +33,8 @@ export function becomeFollower(s: ReplicationState, term: number, leader: NodeId
 
 function endCandidacy(s: ReplicationState): void {
   s.votes.clear();
-  s.disagreeing.clear();
+  // A founder collects its refusals over many election timeouts.
+  if (s.log.lastIndex > 0 || s.leader !== null) s.disagreeing.clear();
   s.transfer = false;
 }
 
@@ -58,15 +61,16 @@ export function forgetLeader(s: ReplicationState): boolean {
 }
 
 /**
- * A node that is removed by its latest configuration must still campaign until that configuration is committed, because no
- * other node may be up to date enough to win (thesis §4.2.2). In that case, the node does not count its own vote.
+ * Only a listed folder campaigns. One that its latest configuration removes must still campaign until that configuration is
+ * committed, because no other node may be up to date enough to win (thesis §4.2.2). In that case, it does not count its own vote.
  */
 export function mayCampaign(s: ReplicationState): boolean {
-  if (s.options.isWitness || s.members.isWitness(s.id) || isUnconfirmed(s) || isRefusedFounder(s))
-    return false;
+  if (s.options.isWitness || s.members.isWitness(s.id) || isObstructed(s)) return false;
   // After a restart, the commit index may lie before the configuration that made this node a voter.
   const indexes = [s.commit, Math.max(s.commit, s.members.index - 1)];
-  return s.members.isVoter(s.id) || indexes.some((index) => s.history.at(index).isVoter(s.id));
+  return [s.members, ...indexes.map((index) => s.history.at(index))].some(
+    (members) => members.counts(s.id, s.folder, false) || members.counts(s.id, s.folder, true),
+  );
 }
 
 /** Called when a quorum has voted for this node: it now leads its term. */
@@ -77,7 +81,7 @@ export function becomeLeader(s: ReplicationState): void {
   s.wantsToCampaign = false;
   endCandidacy(s);
   s.progress.clear();
-  s.identity?.copies?.returning.clear();
+  s.rollCalls = new RollCalls();
   for (const peer of s.members.all) s.track(peer);
   s.logTimeBase = s.log.last.time;
   s.leaderSince = s.now;
@@ -91,7 +95,7 @@ export function becomeLeader(s: ReplicationState): void {
   s.electionDeadline = s.now + s.options.electionTimeoutMs;
   // A leader can only commit, and learn what is committed, through an entry of its own term (Raft, §5.4.2 and §8).
   s.termStart = s.log.lastIndex + 1;
-  const first = s.termStart === 1 ? s.options.founding?.firstEntry : undefined;
+  const first = s.termStart === 1 ? firstEntry(s) : undefined;
   appendOwn(s, EntryKind.NOOP, "", 0, first ?? new Uint8Array());
   if (s.options.quiescence === null) sendHeartbeats(s);
   else beginQuietly(s);
@@ -120,7 +124,7 @@ export function appendOwn(
 
 /** A leader steps down if no quorum responds, so that its clients look for another leader (thesis §6.2). */
 export function checkQuorum(s: ReplicationState): void {
-  const heard = reachedByQuorum(s.members, (voter) => Number(voter === s.id || !isUnresponsive(s, voter)));
+  const heard = reachedByFolders(s, (voter) => Number(voter === s.id || !isUnresponsive(s, voter)));
   if (!(heard > 0)) return becomeFollower(s, s.term, null);
   s.electionDeadline = s.now + s.options.electionTimeoutMs / 2;
   transferToPreferred(s);
@@ -132,12 +136,10 @@ export function isUnresponsive(s: ReplicationState, id: NodeId): boolean {
   return isOverdue(s, "response", id, Math.max(heardAt, s.quiescence.wokeAt!));
 }
 
-/** Discards what this leader knew about a member, because it was only true for the member's former disk. */
+/** Discards what this leader knew about a member, because it was only true for another folder. */
 export function resetProgress(s: ReplicationState, from: NodeId): void {
-  const progress = new Progress(from, s.log.lastIndex + 1, s.now);
-  progress.isUnconfirmed = true;
-  progress.answeredAt = s.now;
-  s.progress.set(from, progress);
+  s.track(from);
+  s.progress.get(from)!.answeredAt = s.now;
   // The member may lack entries now. Even a response that says that the member rests can lead here.
   if (s.quiescence.quiet) noteActivity(s);
 }

@@ -1,15 +1,14 @@
 import type { NodeId, Random } from "@coterie/host";
 import { type LogCoreEffect, type LogEffect, Persistence, type RecoveredLog } from "@coterie/log-engine";
-import { HardState } from "../gen/leader.ts";
+import { HardState, type Introduction } from "../gen/leader.ts";
+import { groupIdOf, logIdOf } from "./folders/charter.ts";
+import { startFounding } from "./folders/founding.ts";
 import type { LeaderOptions } from "./leader-options.ts";
-import { isUnconfirmed } from "./lost-disks/disk-identity.ts";
-import { groupIdOf } from "./membership/first-members.ts";
 import {
   type LeaderBody,
   type LeaderEffect,
   type LeaderMessage,
   ReplicationState,
-  storedVoteIn,
 } from "./replication-state.ts";
 import { noteEndOfTerm } from "./timeouts.ts";
 
@@ -23,8 +22,12 @@ export class MemberState<Body extends { $case: string; value: unknown }, Own> ex
     super(options, random, recovered, now);
     this.persistence = new Persistence(recovered.log.lastIndex);
     if (recovered.replaced) this.persistence.reset(recovered.snapshot);
-    if (this.identity !== null && storedVoteIn(recovered).born === undefined) this.persistence.stateChanged();
     for (const entry of recovered.configurations) this.adopt(entry);
+    if (!options.marksFolder) return;
+    const { folder: stored } = HardState.decode(recovered.state ?? new Uint8Array());
+    const hasNewMark = stored?.mark !== this.folder.mark;
+    if (hasNewMark || stored?.restoredAt !== this.folder.restoredAt) this.persistence.stateChanged();
+    startFounding(this, recovered.state === null, hasNewMark);
   }
 
   send(to: NodeId, body: NoInfer<Body> | LeaderBody, term: number = this.term): void {
@@ -42,12 +45,15 @@ export class MemberState<Body extends { $case: string; value: unknown }, Own> ex
     const groupId = groupIdOf(this);
     const message: LeaderMessage<Body> =
       groupId === undefined ? { term, body: body as Body } : { term, body: body as Body, groupId };
-    if (isUnconfirmed(this)) message.newborn = true;
+    if (groupId === undefined && logIdOf(this) !== undefined) message.charterId = logIdOf(this);
+    if (this.options.marksFolder) message.mark = this.folder.mark;
+    if (this.options.marksFolder && this.folder.isOriginal) message.isOriginal = true;
+    if (to === this.asker && this.askerMark !== undefined) message.toMark = this.askerMark;
     if (this.transfer && (body.value as { transfer?: boolean }).transfer)
       message.transferTerm = this.transferTerm;
-    const { index, all } = this.members;
-    if (index > 0 && this.group && (body.value as { firstMembers?: string }).firstMembers && all.includes(to))
-      message.added = true;
+    const { firstMembers, prevLogIndex } = body.value as { firstMembers?: string; prevLogIndex?: number };
+    if (firstMembers !== undefined || (prevLogIndex === 0 && this.charter !== undefined))
+      message.introduction = this.#introduction(to);
     if (this.continuation !== undefined) {
       message.continuation = this.continuation;
       if (!this.members.isVoter(to)) message.toNonVoter = true;
@@ -55,19 +61,33 @@ export class MemberState<Body extends { $case: string; value: unknown }, Own> ex
     return message;
   }
 
+  #introduction(to: NodeId): Introduction | undefined {
+    const { members, charter, role, log } = this;
+    if (log.lastIndex === 0) return undefined;
+    return {
+      added: members.changedAt > 0 && members.all.includes(to),
+      toVoter: members.isVoter(to),
+      listedMark: members.markOf(to),
+      charter: role === "leader" ? charter?.charter : undefined,
+    };
+  }
+
   ask(effect: LogEffect | LeaderEffect | Own): void {
     this.outbox.push(effect as LogCoreEffect<LeaderMessage<Body>, LeaderEffect | Own>);
   }
 
-  /** The term, the vote and the folders' identities, in their stored form. */
+  /** The term, the vote and the folder, in their stored form. */
   readonly hardState = (): Uint8Array =>
     HardState.encode({
       term: this.term,
       vote: this.vote ?? "",
-      birth: this.identity?.written,
-      ...this.group?.written,
+      voteMark: this.voteMark,
+      folder: this.options.marksFolder ? this.folder : undefined,
+      groupId: this.groupId,
+      charter: this.charter,
+      joined: this.hasJoined || undefined,
+      aloneAt: this.aloneAt,
       continuation: this.continuation,
-      wasStopped: this.wasStopped,
     }).finish();
 
   setTerm(term: number, vote: NodeId | null): void {
@@ -80,7 +100,7 @@ export class MemberState<Body extends { $case: string; value: unknown }, Own> ex
     if (term > this.term) noteEndOfTerm(this);
     this.term = term;
     this.vote = vote;
-    if (vote === this.id) this.wasStopped = undefined;
+    this.voteMark = vote !== null && vote === this.asker ? this.askerMark : undefined;
     this.persistence.stateChanged();
   }
 

@@ -1,8 +1,9 @@
 import type { NodeId } from "@coterie/host";
-import { reachedByQuorum } from "@coterie/log-engine";
 import type { HeartbeatResponse } from "../gen/leader.ts";
 import { isStillApplying } from "./election/backlog.ts";
 import { promiseEnd, restartElectionTimer } from "./election/election-timeout.ts";
+import { reachedByFolders } from "./folders/counting.ts";
+import { awaitsRenewal } from "./folders/renewal.ts";
 import { holdsEverything, nextHeartbeat, sendHeartbeats } from "./heartbeats.ts";
 import type { LeaderBody, LeaderMessage, ReplicationState } from "./replication-state.ts";
 import { electionMs, timeoutFor } from "./timeouts.ts";
@@ -125,9 +126,10 @@ function mayRest(s: ReplicationState): boolean {
   if (afterMs === Number.POSITIVE_INFINITY || s.now - quiescence.idleSince < afterMs) return false;
   if (commit !== log.lastIndex || s.lastApplied.index !== commit || commit < s.termStart) return false;
   if (members.isJoint || s.handover !== null || !s.proposals.isIdle || !s.reads.isIdle) return false;
-  for (const [peer, progress] of s.progress)
-    if (!quiescence.lost.has(peer) && (!holdsEverything(s, progress) || isStillApplying(s, peer)))
-      return false;
+  for (const [peer, progress] of s.progress) {
+    const isBusy = !holdsEverything(s, progress) || isStillApplying(s, peer) || awaitsRenewal(s, peer);
+    if (isBusy && !quiescence.lost.has(peer)) return false;
+  }
   return true;
 }
 
@@ -155,8 +157,8 @@ function rest(s: ReplicationState): boolean {
   return true;
 }
 
-function quorumRests({ id, members, quiescence }: ReplicationState): boolean {
-  return reachedByQuorum(members, (voter) => Number(voter === id || quiescence.resting.has(voter))) > 0;
+function quorumRests(s: ReplicationState): boolean {
+  return reachedByFolders(s, (voter) => Number(voter === s.id || s.quiescence.resting.has(voter))) > 0;
 }
 
 // The follower's side.

@@ -10,6 +10,7 @@ import {
   preCampaign,
 } from "./election/election.ts";
 import { leaderIsAlive } from "./election/election-timeout.ts";
+import { hasVotedFor } from "./folders/counting.ts";
 import { LeaderCore } from "./leader-core.ts";
 import { checkLeaderOptions, type LeaderOptions } from "./leader-options.ts";
 import { MemberState } from "./member-state.ts";
@@ -42,7 +43,7 @@ export class RaftCore extends LeaderCore<Body, never> {
   protected override isDisruptive(from: NodeId, term: number, body: Body): boolean {
     const { s } = this;
     if (body.$case !== "voteRequest") return false;
-    const voted = term === s.term && s.vote === from;
+    const voted = term === s.term && hasVotedFor(s, from);
     return term >= s.term && !body.value.transfer && !voted && leaderIsAlive(s);
   }
 

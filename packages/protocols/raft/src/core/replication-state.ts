@@ -2,6 +2,7 @@ import type { NodeId, Random } from "@coterie/host";
 import {
   Configuration,
   type Entry,
+  type Folder,
   type Log,
   type LogEffect,
   LogReader,
@@ -15,21 +16,27 @@ import {
   type AppendRequest,
   type AppendResponse,
   type Continuation,
-  type Greeting,
-  type GreetingAnswer,
   HardState,
   type Heartbeat,
   type HeartbeatResponse,
+  type HeldCharter,
+  type Introduction,
   type ProposeRequest,
   type ProposeResponse,
   type ReadRequest,
   type ReadResponse,
+  type Removed,
+  type RollCall,
+  type StoredFolder,
   type TimeoutNow,
   type TransferRefused,
 } from "../gen/leader.ts";
+import { groupIdIn } from "../legacy/birth.ts";
+import { withoutRecovery } from "./fingerprint.ts";
+import { isJustRecovered, openFolder, plainFolder } from "./folders/own-folder.ts";
+import { RollCalls } from "./folders/roll-call.ts";
 import type { LeaderOptions } from "./leader-options.ts";
-import { beginsFromCopy, DiskIdentity, type KnownIdentity, newIdentity } from "./lost-disks/disk-identity.ts";
-import { GroupIdentity, noMembers } from "./membership/group-identity.ts";
+import { noMembers } from "./membership/first-members.ts";
 import { Proposals } from "./proposals/pending-proposals.ts";
 import { Quiescence } from "./quiescence-state.ts";
 import { Freshness } from "./reads/freshness.ts";
@@ -56,43 +63,48 @@ export type LeaderBody =
   | { $case: "readResponse"; value: Omit<ReadResponse, "admission"> }
   | { $case: "timeoutNow"; value: Omit<TimeoutNow, "priorities"> }
   | { $case: "transferRefused"; value: TransferRefused }
-  | { $case: "greeting"; value: Pick<Greeting, "mark" | "firstMembers"> }
-  | {
-      $case: "greetingAnswer";
-      value: Pick<GreetingAnswer, "mark" | "stranger" | "firstMembers" | "own">;
-    };
+  | { $case: "rollCall"; value: RollCall }
+  | { $case: "removed"; value: Removed };
 
 /** The format of every message in a protocol with a leader. `term` is the sender's term when it sent the message. */
 export interface LeaderMessage<Body> {
   term: number;
   body: Body | undefined;
-  /** Set if the sender's folder is new or restored and not confirmed yet. The sender is then not part of any quorum. */
-  newborn?: boolean | undefined;
+  /** The sender's folder. */
+  mark?: number | undefined;
+  isOriginal?: boolean | undefined;
+  /** In an answer: the folder that has asked. */
+  toMark?: number | undefined;
   /** The id of the history that the sender's log belongs to. */
   groupId?: number | undefined;
-  /** With a list of first members: the members have changed since then, and the receiver is one of them. */
-  added?: boolean | undefined;
+  /** In place of `groupId`, until the sender knows of a commit. */
+  charterId?: number | undefined;
+  /** Only with a list of first members, or with the first entry. */
+  introduction?: Introduction | undefined;
   /** In a request for votes after a transfer: the term of the leader that asked the sender to take over. */
   transferTerm?: number | undefined;
-  /** Set if the sender's history continues from restored copies. */
+  /** Set if the sender's history continues from copies that 1.x has restored. */
   continuation?: Continuation | undefined;
   /** With `continuation`: the receiver is no voter in the sender's configuration. */
   toNonVoter?: boolean | undefined;
 }
 
-export type StrangerReason =
-  /** `to` knows an earlier folder of this member. This member has lost its disk, and is in no quorum. */
+/** What the operator should know. */
+export type Notice =
+  /** `peer` lists an earlier folder of this voter, whose folder is empty. */
   | "lost-disk"
-  /** `to` is this member. Its folder was restored, and too few other members have confirmed it. */
-  | "unconfirmed"
-  /** This member must stop, because it has committed other entries than the leader `to` has. */
-  | "diverged"
-  /** `to` knows this folder, but the log has lost entries that this member had acknowledged to it. */
+  /** The log has lost entries that this folder had acknowledged to `peer`. */
   | "went-back"
-  /** `to` does not belong: it is no member, and its log is from before the group's recovery. */
+  /** This member must stop, because it has committed other entries than the leader `peer` has. */
+  | "diverged"
+  /** `peer` does not belong: it is no member, and its log is from before the group's recovery. */
   | "before-recovery"
-  /** This member does not begin a group, because the group of `to` counts it as a member. */
-  | "joins";
+  /** This member does not begin a group, because the group of `peer` has added it. */
+  | "joins"
+  /** This member's folder is a copy of a group without other members, and goes on. */
+  | "adopted-itself"
+  /** This member has called the roll for a long time. Its inspection has the obstacle. */
+  | "waits";
 
 /** Effects of a core with a leader, in addition to those of every log. */
 export type LeaderEffect =
@@ -108,35 +120,9 @@ export type LeaderEffect =
       readonly there: string;
       readonly stops: boolean;
     }
-  /** The folder or the log of this member does not fit what `to` knows. */
-  | {
-      readonly type: "stranger";
-      readonly to: NodeId;
-      /** Without this, the field below that is set gives the reason. */
-      readonly reason?: StrangerReason;
-      /**
-       * `ignored`: the history of `to` continues from a copy that is older than this member's promotion. `stopped`: this member
-       * has continued from such a copy, and `to` leads the later voters.
-       */
-      readonly oldCopy?: "ignored" | "stopped";
-      /** With `unconfirmed`: the voters that have not confirmed the folder. */
-      readonly waits?: {
-        readonly silent: readonly NodeId[];
-        readonly unsure: readonly NodeId[];
-        /** Nodes outside this member's own voters that have reported later members. */
-        readonly knowLater?: readonly NodeId[];
-        /** Set if the witness's log is ahead of the other voters' logs. `isAheadOfAll`: also of this member's. */
-        readonly witness?: { readonly id: NodeId; readonly isAheadOfAll: boolean };
-      };
-      /** With `diverged` and `stopped`: the index up to which this member has committed. */
-      readonly divergedAt?: number;
-      /** Set with `went-back`. */
-      readonly wentBack?: true;
-      /** Set with `before-recovery`. */
-      readonly isFromBeforeRecovery?: true;
-      /** Set with `joins`. */
-      readonly joins?: true;
-    }
+  | { readonly type: "notice"; readonly what: Notice; readonly peer: NodeId }
+  /** Ask the host's peers whether a history may begin, and call `peersAgreed` once all have agreed. */
+  | { readonly type: "ask-peers"; readonly voters: readonly NodeId[] }
   /** Role, term or leader has changed. */
   | { readonly type: "role"; readonly role: Role; readonly term: number; readonly leader: NodeId | null };
 
@@ -183,31 +169,10 @@ interface Stored {
   reset(meta: Position): void;
 }
 
-/** The term, the vote and the folder's identity, as read from a member's disk. */
-export interface StoredVote {
-  readonly term: number;
-  readonly vote: NodeId | null;
-  /** Undefined for a new folder and for a hard state without `birth`. */
-  readonly born: KnownIdentity | undefined;
-}
-
-/** Reads the stored term and vote. A member that holds entries of a later term has entered that term without voting. */
-export function storedVoteIn({ state, log }: RecoveredLog): StoredVote {
-  const { term, vote, birth } = HardState.decode(state ?? new Uint8Array());
-  const entered = Math.max(term, log.last.term);
-  const born = birth && {
-    mark: birth.mark,
-    isGrown: birth.grown,
-    isIntroduced: birth.introduced,
-    met: new Map(birth.met.map(({ id, mark }) => [id, mark])),
-    metIndex: birth.metIndex,
-    copies: {
-      confirmed: birth.restored ?? 0,
-      isCompared: birth.compared === true,
-      wentBack: birth.wentBack === true,
-    },
-  };
-  return { term: entered, vote: entered === term ? vote || null : null, born };
+/** Reads the hard state. A member that holds entries of a later term has entered that term without voting. */
+export function storedVoteIn({ state, log }: RecoveredLog): { term: number; vote: NodeId | null } {
+  const { term, vote } = HardState.decode(state ?? new Uint8Array());
+  return term >= log.last.term ? { term, vote: vote || null } : { term: log.last.term, vote: null };
 }
 
 /**
@@ -227,14 +192,14 @@ export abstract class ReplicationState {
   term: number;
   /** The candidate that this node has voted for in this term (`votedFor`). */
   vote: NodeId | null;
+  /** That candidate's mark. */
+  voteMark: number | undefined;
   role: Role = "follower";
   leader: NodeId | null = null;
   /** Highest index known to be committed (`commitIndex`). */
   commit: number;
   /** The last entry that was passed to the state machine. */
   lastApplied: Position;
-  /** Whether a command was ever applied. */
-  isInUse?: boolean;
   /** Whether the state machine is still applying the last slice. */
   applying = false;
   /** While a slice is being applied: the index before it. */
@@ -261,8 +226,6 @@ export abstract class ReplicationState {
   suspicion?: Suspicion | undefined = undefined;
   /** The highest heartbeat round that this node has responded to, and the leader's term. */
   answered: { readonly term: number; readonly round: number } = { term: 0, round: 0 };
-  /** On an unconfirmed member: how far append requests have shown its log to agree with the leader of this term. */
-  verified?: { readonly term: number; readonly index: number } | undefined = undefined;
 
   /** How many terms in a row have ended without a commit, and when the last one ended. See timeouts.ts. */
   failedTerms?: { readonly count: number; readonly at: number } | undefined = undefined;
@@ -270,8 +233,8 @@ export abstract class ReplicationState {
   // Candidates.
   /** The voters' responses. */
   readonly votes: Map<NodeId, boolean> = new Map();
-  /** Voters that refused this candidate because their list of first members differs. */
-  readonly disagreeing: Set<NodeId> = new Set();
+  /** The nodes that have refused this member because they have another group, and when they last did. */
+  readonly disagreeing: Map<NodeId, number> = new Map();
   /** Whether the leader asked this node to campaign. */
   transfer = false;
   /** The term of the last leader that asked this node to campaign. */
@@ -312,34 +275,50 @@ export abstract class ReplicationState {
   readonly reads: Reads;
   readonly freshness: Freshness;
   readonly quiescence: Quiescence = new Quiescence();
-  readonly identity: DiskIdentity | null;
-  readonly group?: GroupIdentity | undefined;
-  /** The last time that this member's history has continued from restored copies. See continuation.ts. */
-  continuation?: Continuation | undefined;
-  /** Whether the later voters' leader has stopped this member. After a restart, it first listens for that leader. */
-  wasStopped?: boolean | undefined;
-  /** That leader, while this member stores its stop. */
-  stoppedBy?: NodeId | undefined = undefined;
+
+  // Folders. See the files in folders/.
+  folder: StoredFolder;
+  /** The folder from which each other member has last sent a message. A leader also has those of probed nodes. */
+  readonly heard: Map<NodeId, Folder> = new Map();
+  /** The sender of the message that is being handled, and its mark. */
+  asker: NodeId | undefined = undefined;
+  askerMark: number | undefined = undefined;
+  /** The id of the history, as far as it is known. It counts only once the log has entries. */
+  groupId: number | undefined;
+  charter: HeldCharter | undefined;
+  rollCalls: RollCalls = new RollCalls();
+  /** Whether this member has joined a group that existed already. Its own list of first voters then means nothing. */
+  hasJoined: boolean;
+  /** As in `LeaderInspection`. */
+  lostDiskSeenBy: readonly NodeId[] = [];
+  continuesFromCopy: boolean;
+  /** The index of a committed configuration in which this member is the only voter. */
+  aloneAt: number | undefined;
+  continuation: Continuation | undefined;
 
   constructor(options: LeaderOptions, random: Random, recovered: RecoveredLog, now: number) {
-    const { term, vote, born } = storedVoteIn(recovered);
+    const stored = HardState.decode(recovered.state ?? new Uint8Array());
+    const { term, vote } = storedVoteIn(recovered);
     this.options = options;
     this.random = random;
     this.log = recovered.log;
     this.history = new MembersHistory(new Members(recovered.configurationIndex, recovered.configuration));
-    if (options.founding) {
-      const isEmpty = this.log.lastIndex === 0;
-      const { listens, listensMs = options.electionTimeoutMs } = options.founding;
-      this.group = new GroupIdentity(recovered.state, isEmpty && listens ? now + listensMs : now);
-      this.group.hasJoined ||= isEmpty && this.members.all.length === 0;
-      if (this.group.hasJoined && recovered.snapshot.index === 0) this.history.reset(noMembers);
-    }
+    this.folder = options.marksFolder ? openFolder(options, random, recovered, stored) : plainFolder;
+    const listedId = groupIdIn(withoutRecovery(recovered.configuration.firstMembers));
+    this.groupId =
+      (stored.term > 0 && !stored.folder && options.marksFolder ? listedId : undefined) ?? stored.groupId;
+    this.charter = stored.charter;
+    this.hasJoined = stored.joined === true;
+    if (this.hasJoined && recovered.snapshot.index === 0) this.history.reset(noMembers);
+    this.continuesFromCopy = isJustRecovered(recovered, term);
+    this.aloneAt = stored.aloneAt;
+    this.continuation = stored.continuation;
+    this.voteMark = stored.voteMark;
     this.term = term;
     this.vote = vote;
     // Entries are only applied once they are committed.
     this.commit = Math.max(recovered.snapshot.index, recovered.applied.index);
     this.lastApplied = recovered.applied;
-    this.isInUse = this.commit > 0;
     this.reader = new LogReader(options.id);
     // The ids of proposals and reads must differ from the ids that earlier processes of this node used. The epoch distinguishes
     // the processes on one disk, and a random part distinguishes the disks.
@@ -348,23 +327,7 @@ export abstract class ReplicationState {
     this.reads = new Reads(first);
     this.freshness = new Freshness(first);
     this.now = now;
-    // A snapshot alone gives a term too, but a member whose journal is gone has forgotten its votes and acknowledgements.
-    const hasLived = term > 0 && recovered.state !== null;
-    this.identity = options.marksFolder
-      ? new DiskIdentity(born ?? newIdentity(random, hasLived, options), now, options, random)
-      : null;
-    if (this.identity && beginsFromCopy(options.id, recovered, term)) {
-      const copies = this.identity.copies!;
-      copies.continuesFromCopy = true;
-      if (copies.restored) copies.restored.isForced = true;
-    }
-    const { continuation, wasStopped } = HardState.decode(recovered.state ?? new Uint8Array());
-    this.continuation = continuation;
-    this.wasStopped = wasStopped;
-    this.loyalUntil =
-      term > 0 || this.identity?.copies?.restored
-        ? now + options.electionTimeoutMs
-        : Number.NEGATIVE_INFINITY;
+    this.loyalUntil = term > 0 ? now + options.electionTimeoutMs : Number.NEGATIVE_INFINITY;
   }
 
   /** How much of the log is durable. */
@@ -422,7 +385,8 @@ export abstract class ReplicationState {
 
   /** On a leader: begins to replicate to a member whose log is not known yet. */
   track(id: NodeId): void {
-    if (id !== this.id) this.progress.set(id, new Progress(id, this.log.lastIndex + 1, this.now));
+    const since = { commit: this.commit, round: this.reads.round };
+    if (id !== this.id) this.progress.set(id, new Progress(id, this.log.lastIndex + 1, this.now, since));
   }
 
   /** Sends the leader an unsolicited response. Otherwise a quiet leader would not notice a change on this member. */

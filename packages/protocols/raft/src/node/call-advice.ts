@@ -30,32 +30,13 @@ const known = new Set([...documented, "raisesTo", "endsAtSilence", "timeLimit", 
 
 /** Prepares the options of a member's calls. */
 export class CallOptions {
-  readonly #clock: Host["clock"];
-  readonly #timeoutMs: number;
   readonly #isStrict: boolean;
   readonly #errors: ConsensusErrors;
-  #listensUntil: number | undefined;
 
   /** Without `isStrict`, only `timeout` is refused, because a service passes on its own callers' options. */
-  constructor(
-    clock: Host["clock"],
-    timeoutMs: number,
-    listensMs: number,
-    isStrict: boolean,
-    errors: ConsensusErrors,
-  ) {
+  constructor(isStrict: boolean, errors: ConsensusErrors) {
     this.#errors = errors;
-    this.#clock = clock;
-    this.#timeoutMs = timeoutMs;
     this.#isStrict = isStrict;
-    if (listensMs > 0) this.#listensUntil = clock.now() + listensMs;
-  }
-
-  /** The default timeout. It does not run while a founder or a restored member listens for its group. */
-  get timeoutMs(): number {
-    const listensMs = this.#listensUntil === undefined ? 0 : this.#listensUntil - this.#clock.now();
-    if (listensMs <= 0) this.#listensUntil = undefined;
-    return this.#timeoutMs + Math.max(0, listensMs);
   }
 
   /** Throws `OptionError` for an unknown option. */
@@ -66,13 +47,6 @@ export class CallOptions {
       if (!known.has(name))
         refuseUnknown(call, { [name]: options[name as keyof Wait] }, documented, this.#errors.OptionError);
     return options;
-  }
-
-  /** Also sets the default timeout, while that is longer than usual. */
-  timed<Options extends Wait | undefined>(call: string, options: Options): Options {
-    this.checked(call, options);
-    if (this.#listensUntil === undefined || options?.timeoutMs !== undefined) return options;
-    return { ...options, signal: options?.signal, timeoutMs: this.timeoutMs };
   }
 }
 
@@ -97,7 +71,7 @@ export function noteMissingAddresses(
   if (missing.length > 0 && !error.message.endsWith(text)) error.message += text;
 }
 
-/** Adds to the message of a timeout why the host lets no group begin. */
+/** Adds to the message of a timeout why the group has no leader. */
 export function noteObstacle(error: unknown, obstacle: string | undefined): void {
   if (error instanceof TimeoutError && obstacle !== undefined && !error.message.includes(obstacle))
     error.message += ` ${obstacle}`;

@@ -8,8 +8,6 @@ import { checkHeartbeats } from "../core/leader-options.ts";
 import type { LeaderMessage } from "../core/replication-state.ts";
 import { type ConsensusOptions, consensusOptionNames } from "./consensus-options.ts";
 import { LeaderPlacement, type PlacementPolicy } from "./leader-placement.ts";
-import { EarlierGroups } from "./membership/earlier-groups.ts";
-import { LaterMembers } from "./membership/later-members.ts";
 import { openConsensus } from "./open-member.ts";
 import { weighMessage } from "./urgent-messages.ts";
 
@@ -61,16 +59,10 @@ export function fillLog(
 }
 
 const placements: WeakMap<object, LeaderPlacement> = new WeakMap();
-/** A cluster asks the other nodes before it begins, and records who founds each group. So its founders need not listen. */
 const ofClusters: WeakSet<object> = new WeakSet();
-const laterMembersOf: WeakMap<object, LaterMembers> = new WeakMap();
 
-/**
- * Marks these groups as a cluster's, and adds its wishes to the choice of leaders. `peersMin` is the number of other nodes that
- * the cluster's seeds promise. Restored groups listen for them.
- */
-export function placeLeaders(groups: ConsensusGroups, policy: PlacementPolicy, peersMin = 0): void {
-  laterMembersOf.get(groups)!.peersMin = peersMin;
+/** Marks these groups as a cluster's, and adds its wishes to the choice of leaders. */
+export function placeLeaders(groups: ConsensusGroups, policy: PlacementPolicy): void {
   placements.get(groups)!.follow(policy);
   ofClusters.add(groups);
 }
@@ -166,18 +158,14 @@ export async function openConsensusGroups<Body extends MessageBody>(
   const common = { electionTimeoutMs, heartbeatIntervalMs, clockDriftMax, commandBytesMax };
   const placement = new LeaderPlacement(host, protocol.name);
   const turns = new TransferTurns(heartbeatIntervalMs / 2);
-  const earlier: EarlierGroups = new EarlierGroups(host, electionTimeoutMs, () => groups.wakePeers());
-  const laterMembers = new LaterMembers(host, electionTimeoutMs);
   const groups: Groups<LeaderMessage<Body>, AnyOptions, GroupMember> = await openGroups(host, {
     ...settings,
     protocol,
     messages: protocol.messages,
     weigh: weighMessage,
     onUnknownGroup: (group, from, message, wasJustDestroyed) => {
-      earlier.heard(group);
-      laterMembers.heard(group, from);
       // The other members of a destroyed group would bring it back while they close. A founder begins a new group.
-      const isFromFounder = message?.newborn === true && message.term === 0;
+      const isFromFounder = message?.body?.$case === "rollCall" && message.term === 0;
       if (wasJustDestroyed && !isFromFounder) return;
       guarded("The function given as onUnknownGroup", () => settings.onUnknownGroup(group, from));
     },
@@ -200,13 +188,9 @@ export async function openConsensusGroups<Body extends MessageBody>(
         announcesCommits: settings.announcesCommits,
         turns,
       };
-      const listensMs = (isFounder: boolean): number =>
-        ofClusters.has(groups) ? 0 : earlier.opens(group, isFounder);
       const shared = {
         open,
         placement,
-        listensMs,
-        laterMembers,
         isOfCluster: ofClusters.has(groups),
         destroy: groups.destroyerOf(group),
       };
@@ -219,10 +203,7 @@ export async function openConsensusGroups<Body extends MessageBody>(
       );
     },
   });
-  for (const group of groups.stored) earlier.ignore(group);
-  if (host.restoredAt) laterMembers.watch(groups.stored);
   placements.set(groups, placement);
-  laterMembersOf.set(groups, laterMembers);
   // Each group has its own command type, which its caller knows.
   return groups as unknown as ConsensusGroupsHandle & GroupCopies;
 }

@@ -12,8 +12,8 @@ export interface ConsensusOptions<Command, Result, Query, Answer>
   extends LogOptions<Command, Result, Query, Answer>,
     TuningOptions {
   /**
-   * The group's initial voters, including this node. Pass an empty list on a node that will join an existing group. The list
-   * is only used on the first start, after which the membership is stored in the log.
+   * The group's initial voters, including this node. Pass an empty list on a node that will join an existing group. Pass the same
+   * list at each start: it counts only until the group has begun, and the log has the members from then on.
    */
   readonly voters: readonly NodeId[];
   /**
@@ -37,8 +37,8 @@ export interface ConsensusOptions<Command, Result, Query, Answer>
    */
   readonly weights?: readonly Readonly<Record<NodeId, number>>[] | undefined;
   /**
-   * Whether the group begins only once all initial voters are up. Otherwise a majority begins it, and so would a majority that has
-   * lost its disks while the other voters are down. Default: false.
+   * With false, a majority of the initial voters begins the group, without asking the host's peers. So would a majority that has
+   * lost its folders, so pass it only where the group is known to be new. Default: true.
    */
   readonly needsAllFounders?: boolean | undefined;
   /** Whether a leader hands over to a voter with clearly better links or a faster disk. Priorities apply either way. Default: true. */

@@ -26,7 +26,9 @@ export function destroyerOf(
       return host.warn(
         `destroy() has deleted nothing, because ${folder} was opened again. Call it on the latest handle.`,
       );
-    await (shared?.() ?? destroyLog(host.disk, folder, epoch));
+    if (shared) return shared();
+    await destroyLog(host.disk, folder, epoch);
+    await host.register?.release(folder);
   };
   return () => {
     destroyed ??= destroy().catch((error: unknown) => {

@@ -10,8 +10,6 @@ export interface MemberContactParts {
   readonly electionTimeoutMs: number;
   readonly core: Pick<LeaderCore<MessageBody, never>, "inspection" | "contact">;
   readonly changed: (event: ConsensusEvents["contact"]) => void;
-  /** Called at each check, before any change is reported. */
-  readonly checks: () => void;
 }
 
 /** What a host has logged about another one, and when one of its groups last found that host silent. */
@@ -82,7 +80,6 @@ export class MemberContact {
     const { host, electionTimeoutMs } = this.#parts;
     this.#cancel = host.clock.wake(nextInstant(host.clock.now(), electionTimeoutMs / 2), () => {
       this.#cancel = undefined;
-      this.#parts.checks();
       this.#check();
     });
   }

@@ -21,43 +21,40 @@ import {
 } from "@coterie/log-engine";
 import { describeMember } from "@coterie/log-engine/internal";
 import type { ConsensusProtocol, MessageBody } from "../consensus-protocol.ts";
+import { idsIn } from "../core/fingerprint.ts";
 import type { LeaderCore } from "../core/leader-core.ts";
-import { waitsForAllTimeouts } from "../core/lost-disks/disk-identity.ts";
-import { reasonOf, type StrangerEffect } from "../core/lost-disks/stranger-reason.ts";
-import type { LeaderEffect, LeaderMessage } from "../core/replication-state.ts";
+import type { LeaderEffect, LeaderMessage, Notice } from "../core/replication-state.ts";
 import { CallOptions, eventNames, noteMissingAddresses, noteObstacle, rejecting } from "./call-advice.ts";
 import { ChangeReports } from "./change-reports.ts";
 import type { ConsensusOptions } from "./consensus-options.ts";
-import { coreOptionsOf, isSoleFounder, type SharedParts } from "./core-options.ts";
+import { coreOptionsOf, type Entered, type SharedParts } from "./core-options.ts";
 import { destroyerOf } from "./destroy-member.ts";
 import { LeaderPlacement, type MemberPlacement, noPlacement, type PlacedMember } from "./leader-placement.ts";
 import { LeadershipTransfers } from "./leadership-transfers.ts";
 import { MemberContact } from "./member-contact.ts";
 import { MemberHealth } from "./member-health.ts";
-import { contactPeers } from "./membership/earlier-groups.ts";
 import { Membership, type MembershipParts } from "./membership/member-changes.ts";
 import { RemovalNotice } from "./membership/removal-notice.ts";
 import { VoterCalls } from "./membership/voter-calls.ts";
 import {
+  adoptedItselfWarning,
   ElectionsWarning,
   joinWarning,
-  movedOnText,
   NoLeaderWarning,
-  oldCopyWarning,
   oldNodeWarning,
   otherHistoryWarning,
   otherOptionsWarning,
-  restoredFolderWarning,
 } from "./operator-warnings.ts";
 import { shownIds } from "./shown-ids.ts";
 import { stepAside } from "./step-aside.ts";
 import { withUrgentMessages } from "./urgent-messages.ts";
-import { VoterWarnings } from "./voter-warnings.ts";
+import { warnForAll, warnOfPriorities } from "./voter-warnings.ts";
 
 export interface MemberParts {
   readonly shared: SharedParts | undefined;
   /** Whether each unknown option of a call gets a warning. */
   readonly checksCallOptions: boolean;
+  readonly entered: Entered;
 }
 
 /** The core ends a transfer that fails. This limit only ends the wait for news of the next leader. */
@@ -72,7 +69,9 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   readonly #protocol: ConsensusProtocol<Body>;
   readonly #group: string;
   readonly #calls: CallOptions;
-  readonly #isWitness: boolean;
+  readonly #timeoutMs: number;
+  readonly #registration: Entered["registration"];
+  readonly #keepsRecord: boolean;
   readonly #electionTimeoutMs: number;
   readonly #core: LeaderCore<Body, never>;
   readonly #log: LogNode<LeaderMessage<Body>, LeaderEffect, Command, Result, Query, Answer>;
@@ -82,7 +81,6 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   readonly #transfers: LeadershipTransfers;
   readonly #noLeaderWarning: NoLeaderWarning | undefined;
   readonly #electionsWarning: ElectionsWarning;
-  readonly #voterWarnings: VoterWarnings;
   readonly #changes: ChangeReports;
   readonly #placement: MemberPlacement;
   readonly #placed: PlacedMember;
@@ -94,6 +92,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   /** The nodes from before a recovery or from another history that the operator was warned of. */
   readonly #oldNodes: Set<NodeId> = new Set();
   #elections = 0;
+  #lastMembers = "";
   #hasReportedLeading = false;
   #hasReportedLostDisk = false;
   /** The core of a member that has failed or is closed keeps its last role. */
@@ -103,10 +102,10 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     protocol: ConsensusProtocol<Body>,
     opened: Opened<LeaderMessage<Body>, Command, Result, Query, Answer>,
     options: ConsensusOptions<Command, Result, Query, Answer>,
-    { shared, checksCallOptions }: MemberParts,
+    { shared, checksCallOptions, entered }: MemberParts,
   ) {
     const { errors, name } = protocol;
-    const { host, epoch, durable, limits, isWitness } = opened;
+    const { host, epoch, durable, limits } = opened;
     const { clock } = host;
     const { group } = options;
     this.#placement =
@@ -120,19 +119,15 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       transfer: async (to) => this.#transfer(to, {}, placingMsMax),
       journal: () => durable.journal.metrics(),
     };
-    const isFounder = isSoleFounder(opened);
-    if (isFounder && !shared) contactPeers(host);
-    const coreOptions = coreOptionsOf(opened, options, this.#placement.hintsFor(this.#placed), shared);
+    const coreOptions = coreOptionsOf(opened, options, this.#placement.hintsFor(this.#placed), entered);
     const { electionTimeoutMs, heartbeatIntervalMs } = coreOptions;
     this.#host = host;
     this.#protocol = protocol;
     this.#group = group;
-    const { listens, listensMs = electionTimeoutMs } = coreOptions.founding;
-    const asksMs = coreOptions.afterRestore ? waitsForAllTimeouts * electionTimeoutMs : 0;
-    const waitsMs = isFounder && listens ? listensMs : asksMs;
-    const calls = new CallOptions(clock, limits.timeoutMs, waitsMs, checksCallOptions, errors);
-    this.#calls = calls;
-    this.#isWitness = isWitness;
+    this.#calls = new CallOptions(checksCallOptions, errors);
+    this.#timeoutMs = limits.timeoutMs;
+    this.#registration = entered.registration;
+    this.#keepsRecord = options.needsAllFounders !== false;
     this.#electionTimeoutMs = electionTimeoutMs;
     this.#destroy = destroyerOf(opened, `${name}/${group}`, () => this.close(), shared?.destroy);
     // The epoch begins again if this process has discarded the folder, or has called `beginFrom` after `destroy`.
@@ -153,13 +148,11 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       clock,
       core: this.#core,
       touch: () => this.#log.touch(),
-      connect: (peer, address) => host.transport.connect(peer, address),
+      connect: (peer, address) => host.transport.connect(peer, address, { isDiscovered: true }),
       warn: (text) => host.warn(text),
       heartbeatIntervalMs,
       timeoutFor: (peer) => coreOptions.links.timeoutMs(peer, electionTimeoutMs, clock.now()),
-      get timeoutMs() {
-        return calls.timeoutMs;
-      },
+      timeoutMs: limits.timeoutMs,
     };
     this.#membership = new Membership(membership);
     this.#voterCalls = new VoterCalls(membership, random.fork(`add-voter/${epoch}`));
@@ -171,7 +164,6 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       stepAside: () => this.#stepAside(),
     });
     this.#electionsWarning = new ElectionsWarning(host, group);
-    this.#voterWarnings = new VoterWarnings(host, group, this.#core, electionTimeoutMs);
     this.#changes = new ChangeReports(host, group, this.inspect().members.voters);
     this.#removal = new RemovalNotice({ group, clock, electionTimeoutMs, inspect: () => this.inspect() });
     this.#contact = new MemberContact({
@@ -180,7 +172,6 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       electionTimeoutMs,
       core: this.#core,
       changed: (event) => this.#events.emit("contact", event),
-      checks: () => this.#voterWarnings.checkVoters(),
     });
     // A host with many groups would repeat the warning for each group.
     if (coreOptions.quiescence === null)
@@ -209,7 +200,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
         handOver: () => void this.#stepAside(),
         stopped: (error) => {
           this.#noLeaderWarning?.stop();
-          this.#voterWarnings.stop();
+          this.#registration?.[Symbol.dispose]();
           this.#health.stop();
           this.#removal.stop();
           this.#contact.stop();
@@ -236,7 +227,9 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   }
 
   #obstacle(): string | undefined {
-    return this.inspect().log.lastIndex === 0 ? this.#host.foundingObstacle?.() : undefined;
+    const { log, obstacle } = this.inspect();
+    const ofHost = log.lastIndex === 0 ? this.#host.foundingObstacle?.() : undefined;
+    return ofHost ?? (obstacle && `Group "${this.#group}" has no leader. ${obstacle}`);
   }
 
   readonly #explain = (error: unknown): never => {
@@ -246,19 +239,19 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   };
 
   propose(command: Command, options?: ProposeOptions): Promise<Result> {
-    return rejecting(() => this.#log.propose(command, this.#calls.timed("propose", options))).catch(
+    return rejecting(() => this.#log.propose(command, this.#calls.checked("propose", options))).catch(
       this.#explain,
     );
   }
 
   read(query?: Query, options?: ReadOptions): Promise<Answer> {
-    return rejecting(() => this.#log.read(query as Query, this.#calls.timed("read", options))).catch(
+    return rejecting(() => this.#log.read(query as Query, this.#calls.checked("read", options))).catch(
       this.#explain,
     );
   }
 
   barrier(wait?: Wait): Promise<void> {
-    return rejecting(() => this.#log.barrier(this.#calls.timed("barrier", wait))).catch(this.#explain);
+    return rejecting(() => this.#log.barrier(this.#calls.checked("barrier", wait))).catch(this.#explain);
   }
 
   /**
@@ -270,17 +263,17 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   }
 
   openSession(options?: ProposeOptions): Promise<Session<Command, Result>> {
-    return rejecting(() => this.#log.openSession(this.#calls.timed("openSession", options))).catch(
+    return rejecting(() => this.#log.openSession(this.#calls.checked("openSession", options))).catch(
       this.#explain,
     );
   }
 
   async takeSnapshot(wait: Wait = {}): Promise<{ readonly index: number }> {
-    return this.#log.snapshotRequests().take(this.#calls.timed("takeSnapshot", wait));
+    return this.#log.snapshotRequests().take(this.#calls.checked("takeSnapshot", wait));
   }
 
   async *exportSnapshot(wait: Wait = {}): AsyncIterable<Uint8Array> {
-    yield* this.#log.snapshotRequests().export(this.#calls.timed("exportSnapshot", wait));
+    yield* this.#log.snapshotRequests().export(this.#calls.checked("exportSnapshot", wait));
   }
 
   async verifyLeader(wait: Wait = {}): Promise<void> {
@@ -334,7 +327,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     const before = this.inspect().members;
     await remove();
     // It is no error, because programs repeat a removal whose outcome they do not know.
-    if (!before.all.includes(id) && this.inspect().members.index === before.index)
+    if (!before.all.includes(id) && this.inspect().members.changedAt === before.changedAt)
       this.#host.warn(
         `Nothing was removed from group "${this.#group}": "${id}" is not a member. The members are ${before.all.join(", ")}.`,
       );
@@ -352,7 +345,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     await this.#transfer(
       to,
       this.#calls.checked("transferLeadership", wait),
-      wait.timeoutMs ?? this.#calls.timeoutMs,
+      wait.timeoutMs ?? this.#timeoutMs,
     );
     this.#placement.drained();
   }
@@ -389,7 +382,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       ...(isRestoring ? { isRestoring } : {}),
       ...(this.#removal.isRemoved ? { isRemoved: true } : {}),
       ...(answering && { answering }),
-      membersIndex: members.index,
+      membersIndex: members.changedAt,
     };
   }
 
@@ -470,36 +463,49 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
         else if (here === there) this.#warnOf(member, otherHistoryWarning);
         return;
       }
-      case "stranger":
-        return this.#onStranger(effect);
+      case "notice":
+        return this.#onNotice(effect.what, effect.peer);
+      case "ask-peers":
+        return this.#askPeers(effect.voters);
       case "role":
         return this.#onRole(effect);
     }
   }
 
-  #onStranger(effect: StrangerEffect): void {
-    const { to } = effect;
-    const [host, group] = [this.#host, this.#group];
-    switch (reasonOf(effect)) {
+  #askPeers(voters: readonly NodeId[]): void {
+    const done = (): void => {
+      this.#core.peersAgreed(this.#host.clock.now());
+      this.#log.touch();
+    };
+    if (this.#registration) this.#registration.askPeers(voters, done);
+    else done();
+  }
+
+  #onNotice(what: Notice, peer: NodeId): void {
+    const [host, group, { errors }] = [this.#host, this.#group, this.#protocol];
+    switch (what) {
       case "lost-disk":
-        return this.#reportLostDisk(to);
-      case "unconfirmed":
-        return host.warn(restoredFolderWarning(group, host.id, effect.waits!));
-      case "diverged":
-        return this.#log.fail(new this.#protocol.errors.DivergedError(group, effect.divergedAt!, [to]));
-      case "stopped": {
-        const text = movedOnText(group, host.id, to);
-        return this.#log.fail(new this.#protocol.errors.DivergedError(group, effect.divergedAt!, [to], text));
-      }
-      case "ignored":
-        return this.#warnOf(to, oldCopyWarning);
+        return this.#reportLostDisk(peer);
       case "went-back":
-        return this.#health.wentBack(to);
+        return this.#health.wentBack(peer);
+      case "diverged":
+        return this.#log.fail(new errors.DivergedError(group, this.inspect().commitIndex, [peer]));
       case "before-recovery":
-        return this.#warnOf(to, oldNodeWarning);
+        return this.#warnOf(peer, oldNodeWarning);
       case "joins":
-        return host.warn(joinWarning(group, host.id, to, this.#isWitness));
+        return host.warn(joinWarning(group, host.id, peer));
+      case "adopted-itself":
+        return this.#warnOfFolder(what, adoptedItselfWarning(group, host.id));
+      case "waits":
+        return this.#noLeaderWarning ? undefined : this.#warnOfFolder(what, this.#obstacle());
     }
+  }
+
+  /** What happens to a folder happens to all groups of a host with many. */
+  #warnOfFolder(what: Notice, text: string | undefined): void {
+    if (text === undefined) return;
+    if (this.#noLeaderWarning) this.#host.warn(text, { group: this.#group });
+    else warnForAll(this.#host, what, text);
   }
 
   #warnOf(id: NodeId, warning: typeof oldNodeWarning): void {
@@ -518,44 +524,54 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     }
     if (leader !== null) {
       this.#transfers.leaderFound(this.#host.id, leader, term);
-      this.#host.settle?.(this.inspect().members.voters);
+      this.#noteVoters();
     }
     this.#changes.leader(leader, term);
-    this.#voterWarnings.roleChanged();
+    const { otherPriorities } = this.#core;
+    if (otherPriorities && role === "leader") warnOfPriorities(this.#host, this.#group, otherPriorities);
     this.#removal.update();
     this.#contact.leads(role === "leader" ? term : undefined);
     this.#hasReportedLeading = role === "leader";
     this.#events.emit("role", { role, term, leader });
   }
 
-  /** Prints one line for the operator. `status` lists all members that know a different folder for this member. */
-  #reportLostDisk(member: NodeId): void {
-    const error = new this.#protocol.errors.LostDiskError(
-      this.#group,
-      this.#host.id,
-      member,
-      this.#isWitness,
-    );
-    this.#events.emit("lost-disk", { member, error });
-    if (this.#events.count("lost-disk") === 0 && !this.#hasReportedLostDisk) {
-      const text = `${error.name}: ${error.message}`;
-      // Only a host with a logger has `info`.
-      if (this.#host.info) this.#host.warn(text, { group: this.#group, peer: member });
-      else console.error(text);
-    }
-    this.#hasReportedLostDisk = true;
+  /** Called while there is a leader, so the voters belong together. */
+  #noteVoters(): void {
+    const { members, folder } = this.inspect();
+    this.#host.settle?.(members.voters);
+    if (this.#keepsRecord && members.isVoter(this.#host.id))
+      this.#registration?.keepRecord(members.voters, { asksPeers: !folder.isOriginal });
   }
 
-  #onMembers({ voters, outgoing, learners }: Configuration): void {
+  #reportLostDisk(member: NodeId): void {
+    if (this.#hasReportedLostDisk) return;
+    this.#hasReportedLostDisk = true;
+    const error = new this.#protocol.errors.LostDiskError(this.#group, this.#host.id, member);
+    this.#events.emit("lost-disk", { member, error });
+    if (this.#events.count("lost-disk") === 0)
+      this.#warnOfFolder("lost-disk", `${error.name}: ${error.message}`);
+  }
+
+  #onMembers(configuration: Configuration): void {
+    const { voters, outgoing, learners, renews } = configuration;
     for (const { id, address } of [...voters, ...outgoing, ...learners])
       if (id !== this.#host.id && address !== "") this.#connect(id, address);
     const ids = (members: readonly Member[]): NodeId[] => members.map(({ id }) => id);
-    const isJoint = outgoing.length > 0;
+    if (voters.length > 0) this.#registration?.noteMembers(idsIn(configuration));
     this.#placement.update(this.#placed);
     // A cluster that has grown from one voter may not have another election for a long time.
-    if (this.inspect().leader !== null) this.#host.settle?.(ids(voters));
+    if (this.inspect().leader !== null) this.#noteVoters();
     this.#changes.voters(this.inspect());
-    this.#events.emit("members", { voters: ids(voters), learners: ids(learners), isJoint });
+    const event = {
+      voters: ids(voters),
+      learners: ids(learners),
+      isJoint: outgoing.length > 0 && renews === undefined,
+    };
+    // A charter or a renewal changes only marks.
+    const isOfMarks = renews !== undefined || this.inspect().members.index === 0;
+    const text = JSON.stringify(event);
+    if (!isOfMarks || text !== this.#lastMembers) this.#events.emit("members", event);
+    this.#lastMembers = text;
   }
 
   /**

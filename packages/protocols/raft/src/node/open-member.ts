@@ -1,11 +1,12 @@
 import type { Host } from "@coterie/host";
-import { bootstrap, openLog } from "@coterie/log-engine";
-import { drawGroupId } from "@coterie/log-engine/internal";
+import { bootstrap, Configuration, type Opened, openLog } from "@coterie/log-engine";
+import { groupsFolder } from "@coterie/log-engine/internal";
 import { refuseUnknown } from "@coterie/node-kit";
 import { type ConsensusProtocol, creatorOf, type MessageBody } from "../consensus-protocol.ts";
+import { idsIn } from "../core/fingerprint.ts";
 import type { LeaderOptions } from "../core/leader-options.ts";
 import { ConsensusChecks, type ConsensusOptions, consensusOptionNames } from "./consensus-options.ts";
-import type { SharedParts } from "./core-options.ts";
+import type { Entered, SharedParts } from "./core-options.ts";
 import { ConsensusNode } from "./member.ts";
 
 /**
@@ -34,9 +35,31 @@ export async function openConsensus<Body extends MessageBody, Command, Result, Q
       protocol: { name, errors, termStep, trustsMembers: true },
       options,
       messages,
-      bootstrap: bootstrap(host.id, options, drawGroupId(host, options.group)),
+      bootstrap: bootstrap(host.id, options),
       openJournal: shared?.open,
     },
-    (opened) => new ConsensusNode(protocol, opened, options, { shared, checksCallOptions }),
+    async (opened) => {
+      const entered = await enter(opened, `${shared ? groupsFolder(protocol) : name}/${options.group}`);
+      try {
+        return new ConsensusNode(protocol, opened, options, { shared, checksCallOptions, entered });
+      } catch (error) {
+        entered.registration?.[Symbol.dispose]();
+        throw error;
+      }
+    },
   );
+}
+
+/** The host must know the group's name before the member votes. */
+async function enter(
+  { host, durable }: Pick<Opened<never, never, never, never, never>, "host" | "durable">,
+  name: string,
+): Promise<Entered> {
+  const { configuration, configurations, log } = durable.recovered;
+  const known = [durable.first ?? configuration, configuration];
+  for (const { data } of configurations) known.push(Configuration.decode(data));
+  const ids = [...new Set(known.flatMap(idsIn))];
+  const voters = configuration.voters.map(({ id }) => id);
+  const hasHistory = (): boolean => log.lastIndex > 0;
+  return { name, registration: await host.register?.enter(name, { ids, voters, hasHistory }) };
 }

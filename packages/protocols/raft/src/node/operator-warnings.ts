@@ -1,7 +1,6 @@
 import type { Cancel, Channel, Host, NodeId } from "@coterie/host";
 import type { Configuration, FirstMembers } from "@coterie/log-engine";
 import { weightOf } from "@coterie/log-engine/internal";
-import type { StrangerEffect } from "../core/lost-disks/stranger-reason.ts";
 
 /** An election takes a few election timeouts. If there is no leader after this many timeouts, something is wrong. */
 const timeoutsMax = 10;
@@ -107,34 +106,9 @@ export class ElectionsWarning {
   }
 }
 
-/** The warning when too few voters confirm a member whose folder was restored. */
-export function restoredFolderWarning(
-  group: string,
-  id: NodeId,
-  { silent, unsure, witness, knowLater }: NonNullable<StrangerEffect["waits"]>,
-): string {
-  const why = `The folder of ${id} is a copy: it was restored from a backup, or moved. It may lack acknowledged writes of group "${group}", so ${id} neither votes nor counts until the other voters have confirmed it.`;
-  if (silent.length > 0 && knowLater)
-    return `${why} Start ${silent.join(", ")}: the group has changed its members since the copy, as reported by ${knowLater.join(", ")}. To go back to the copy on purpose, empty the folders of all nodes that were not restored, and restart ${id}.`;
-  if (silent.length > 0)
-    return `${why} Start ${silent.join(", ")}. If a majority of the voters is lost for good, see your server's command recover, or recoverQuorum.`;
-  if (witness?.isAheadOfAll)
-    return `${why} They cannot: the witness ${witness.id} is ahead of all full members, and stores no commands. Stop all nodes, and call recoverQuorum (or recoverGroups) on the most recent full member. Then move the folders of the others aside, and add these nodes with addVoter and addWitness.`;
-  if (unsure.length > 0)
-    return `${why} They cannot: the folder of ${unsure.join(", ")} is a copy as well. If the copies lack nothing, or to go on without what they lack, stop all nodes, run the command adopt (of coterie-server or coterie) or call adoptFolder for the folder of each, and start them.`;
-  if (witness)
-    return `${why} They cannot: the witness ${witness.id} is ahead of the other full members. If the copy lacks nothing, stop all nodes, and call adoptFolder for the folder of each. Otherwise, call recoverQuorum on ${id}.`;
-  return `${why} They have not elected a leader yet.`;
-}
-
-/** The warning of a voter that ignores a history from a copy that is older than its promotion. */
-export function oldCopyWarning(group: string, id: NodeId, old: NodeId): string {
-  return `${id} ignores ${old} in group "${group}", because ${old} continues from a copy of a folder that was made before ${id} became a voter. Stop ${old}, and keep its folder, which may have acknowledged writes. Then start it with an empty folder. If your program opens the group itself, pass voters: [], and call addVoter. To go back to the copy on purpose, empty the folders of ${id} and the other later voters instead.`;
-}
-
-/** The error of a member that has continued from a copy, and then hears the leader of the later voters. */
-export function movedOnText(group: string, id: NodeId, leader: NodeId): string {
-  return `${id} has continued group ${group} from a copy of a folder, but the group has added voters since that copy, and ${leader} leads them. This member of the group has stopped. Keep its folder, which may have the only copy of acknowledged writes. To join the others, move the folder aside, and start the node again. If your program opens the group itself, pass voters: [], and call addVoter. To go back to the copy on purpose, the folders of the later voters must be emptied first.`;
+/** The warning of a sole member that goes on from a copy of its folder. */
+export function adoptedItselfWarning(group: string, id: NodeId): string {
+  return `The folder of ${id} is a copy: it was restored from a backup, or moved. Group "${group}" has no other member, so it goes on from the copy, without any later writes. Do not start the original folder again.`;
 }
 
 /** The warning when a node returns that a recovery has removed from the group. */
@@ -144,13 +118,12 @@ export function oldNodeWarning(group: string, id: NodeId, old: NodeId): string {
 
 /** The warning when another node's log belongs to a second history with the same name. */
 export function otherHistoryWarning(group: string, id: NodeId, other: NodeId): string {
-  return `Group "${group}" was begun twice, probably after a disk was lost. ${id} and ${other} have different histories, so they ignore each other. Keep all folders, because each history may have acknowledged writes. Choose the history to continue. Start the other nodes with new, empty folders and voters: [], and call addVoter for them.`;
+  return `Group "${group}" was begun twice, or continues from an adopted copy. ${id} and ${other} have different histories, so they ignore each other. Keep all folders, because each history may have acknowledged writes. Choose the history to continue. Start the nodes of the other one with empty folders.`;
 }
 
 /** The warning when a node with a new folder finds that it is a member already. */
-export function joinWarning(group: string, id: NodeId, member: NodeId, isWitness = false): string {
-  const calls = isWitness ? "remove and then addWitness" : "addVoter";
-  return `${id} has an empty folder, but does not begin group "${group}", because ${member} counts it as a member of that group already. Call ${calls} for ${id} to let it vote. To begin again without the old data, empty the folders of all members.`;
+export function joinWarning(group: string, id: NodeId, member: NodeId): string {
+  return `${id} has an empty folder, but does not begin group "${group}", because ${member} counts it as a member of that group already. It joins that group. To begin again without the old data, empty the folders of all members.`;
 }
 
 /** The warning for options of the first start that match neither the group's first members nor its current members. */

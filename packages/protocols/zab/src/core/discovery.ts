@@ -1,7 +1,7 @@
 import type { NodeId } from "@coterie/host";
-import { tally, votersExcept } from "@coterie/log-engine";
-import { becomeFollower, mayVoteFor, restartElectionTimer } from "@coterie/raft/internal/leader";
-import type { AckEpoch, NewEpoch } from "../gen/zab.ts";
+import { votersExcept } from "@coterie/log-engine";
+import { becomeFollower, countVotes, hasVotedFor, restartElectionTimer } from "@coterie/raft/internal/leader";
+import type { AckEpoch } from "../gen/zab.ts";
 import { historyOf, isAhead } from "./history.ts";
 import type { State } from "./state.ts";
 import { synchronise } from "./synchronisation.ts";
@@ -17,15 +17,13 @@ export function discover(s: State, transfer: boolean): void {
   s.histories.clear();
   s.setTerm(Math.max(s.term, s.seen) + 1, s.id);
   const { firstMembers } = s.members.configuration;
-  const { index: lastIndex, term: lastTerm } = s.log.last;
-  const value = { transfer, firstMembers, lastIndex, lastTerm };
+  const value = { transfer, firstMembers };
   for (const peer of votersExcept(s.members, s.id)) s.send(peer, { $case: "newEpoch", value });
 }
 
 /** Promises an epoch to one leader only, and reports this member's history. */
-export function onNewEpoch(s: State, from: NodeId, { lastIndex, lastTerm }: NewEpoch): void {
-  if (!mayVoteFor(s, lastIndex, lastTerm, from)) return;
-  const granted = s.vote === from || (s.vote === null && s.leader === null);
+export function onNewEpoch(s: State, from: NodeId): void {
+  const granted = hasVotedFor(s, from) || (s.vote === null && s.leader === null);
   if (granted && s.vote === null) s.setTerm(s.term, from);
   if (granted) restartElectionTimer(s);
   s.send(from, { $case: "ackEpoch", value: { granted, history: historyOf(s.log) } });
@@ -51,7 +49,7 @@ export function onAckEpoch(s: State, from: NodeId, { granted, history }: AckEpoc
  * the newest history to lead.
  */
 function consider(s: State): void {
-  const outcome = tally(s.members, s.votes);
+  const outcome = countVotes(s);
   if (outcome === "won") return synchronise(s);
   if (outcome !== "lost") return;
   const own = historyOf(s.log);

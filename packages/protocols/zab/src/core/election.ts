@@ -1,12 +1,11 @@
 import type { NodeId } from "@coterie/host";
-import { tally, votersExcept } from "@coterie/log-engine";
+import { votersExcept } from "@coterie/log-engine";
 import {
   becomeFollower,
+  countVotes,
   giveWay,
-  isUnconfirmed,
   leaderIsAlive,
   mayCampaign,
-  mayVoteFor,
 } from "@coterie/raft/internal/leader";
 import type { Notification } from "../gen/zab.ts";
 import { discover } from "./discovery.ts";
@@ -36,17 +35,15 @@ export function look(s: State): void {
  * not disturb elections. With many groups, a member waits first, so that not all groups ask at once.
  */
 export function electSoon(s: State): void {
-  if (s.leaderContact !== Number.NEGATIVE_INFINITY || s.options.quiescence !== null || s.wasStopped) return;
+  if (s.leaderContact !== Number.NEGATIVE_INFINITY || s.options.quiescence !== null) return;
   const waitMs = s.options.heartbeatIntervalMs * (2 ** s.looks++ - 1 + s.random.float());
   // After a restart, the member may have forgotten a leader whose lease relies on it.
   s.electionDeadline = Math.min(s.electionDeadline, Math.max(s.now, s.loyalUntil) + waitMs);
 }
 
 export function onLook(s: State, from: NodeId): void {
-  const mayVote =
-    !isUnconfirmed(s) || mayVoteFor(s, Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY, from);
   // A member that goes on nominates the other one, if that has a later history.
-  if (!mayVote || !giveWay(s, from, false)) return;
+  if (!giveWay(s, from, false)) return;
   const value = { free: !leaderIsAlive(s), history: historyOf(s.log), eligible: mayCampaign(s) };
   s.send(from, { $case: "notification", value });
 }
@@ -63,7 +60,7 @@ export function onNotification(s: State, from: NodeId, term: number, notificatio
 }
 
 function decide(s: State): void {
-  const outcome = tally(s.members, s.votes);
+  const outcome = countVotes(s);
   if (outcome === "lost") becomeFollower(s, s.term, null);
   if (outcome !== "won") return;
   const best = furthest(s);

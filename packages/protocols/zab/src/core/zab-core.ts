@@ -2,6 +2,7 @@ import type { NodeId, Random } from "@coterie/host";
 import type { RecoveredLog } from "@coterie/log-engine";
 import {
   checkLeaderOptions,
+  hasVotedFor,
   LeaderCore,
   type LeaderOptions,
   leaderIsAlive,
@@ -47,7 +48,7 @@ export class ZabCore extends LeaderCore<Body, never> {
   protected override isDisruptive(from: NodeId, term: number, body: Body): boolean {
     const s = this.#s;
     if (body.$case !== "newEpoch" || body.value.transfer) return false;
-    return term >= s.term && !(term === s.term && s.vote === from) && leaderIsAlive(s);
+    return term >= s.term && !(term === s.term && hasVotedFor(s, from)) && leaderIsAlive(s);
   }
 
   /**
@@ -69,7 +70,7 @@ export class ZabCore extends LeaderCore<Body, never> {
         s.seen = Math.max(s.seen, term);
         return onNominate(s);
       case "newEpoch":
-        return onNewEpoch(s, from, body.value);
+        return onNewEpoch(s, from);
       case "ackEpoch":
         return onAckEpoch(s, from, body.value);
     }

@@ -1,6 +1,6 @@
 import type { NodeId } from "@coterie/host";
-import { tally, votersExcept } from "@coterie/log-engine";
-import { becomeFollower, leaderIsAlive, mayCampaign } from "@coterie/raft/internal/leader";
+import { votersExcept } from "@coterie/log-engine";
+import { becomeFollower, countVotes, leaderIsAlive, mayCampaign } from "@coterie/raft/internal/leader";
 import type { Polled } from "../../gen/paxos.ts";
 import { prepare } from "./prepare.ts";
 import type { State } from "./state.ts";
@@ -15,7 +15,7 @@ export function poll(s: State): void {
   if (!mayCampaign(s)) return;
   s.role = "pre-candidate";
   s.votes.set(s.id, true);
-  if (tally(s.members, s.votes) === "won") return prepare(s, false);
+  if (countVotes(s) === "won") return prepare(s, false);
   const { firstMembers } = s.members.configuration;
   for (const peer of votersExcept(s.members, s.id)) s.send(peer, { $case: "poll", value: { firstMembers } });
 }
@@ -29,7 +29,7 @@ export function onPolled(s: State, from: NodeId, term: number, { free }: Polled)
   s.seen = Math.max(s.seen, term);
   if (s.role !== "pre-candidate" || s.votes.has(from)) return;
   s.votes.set(from, free);
-  const outcome = tally(s.members, s.votes);
+  const outcome = countVotes(s);
   if (outcome === "lost") becomeFollower(s, s.term, null);
   else if (outcome === "won") prepare(s, false);
 }

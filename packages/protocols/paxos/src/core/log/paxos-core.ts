@@ -2,6 +2,7 @@ import type { NodeId, Random } from "@coterie/host";
 import type { Entry, FetchEffect, RecoveredLog, SnapshotMeta, SnapshotOrigin } from "@coterie/log-engine";
 import {
   checkLeaderOptions,
+  hasVotedFor,
   LeaderCore,
   type LeaderOptions,
   leaderIsAlive,
@@ -66,7 +67,7 @@ export class PaxosCore extends LeaderCore<Body, never> {
   protected override isDisruptive(from: NodeId, term: number, body: Body): boolean {
     const s = this.#s;
     if (body.$case !== "prepare" || body.value.transfer) return false;
-    return term >= s.term && !(term === s.term && s.vote === from) && leaderIsAlive(s);
+    return term >= s.term && !(term === s.term && hasVotedFor(s, from)) && leaderIsAlive(s);
   }
 
   /**
@@ -85,7 +86,7 @@ export class PaxosCore extends LeaderCore<Body, never> {
       case "polled":
         return onPolled(s, from, term, body.value);
       case "prepare":
-        return onPrepare(s, from, body.value);
+        return onPrepare(s, from);
       case "promise":
         return onPromise(s, from, body.value);
       case "borrow":

@@ -1,15 +1,16 @@
 import type { NodeId } from "@coterie/host";
-import { EntryKind, tally, votersExcept } from "@coterie/log-engine";
+import { EntryKind, votersExcept } from "@coterie/log-engine";
 import {
   appendMissing,
   becomeFollower,
   becomeLeader,
+  countVotes,
+  hasVotedFor,
   isOverdue,
   mayCampaign,
-  mayVoteFor,
   restartElectionTimer,
 } from "@coterie/raft/internal/leader";
-import type { Borrow, Lend, Prepare, Promise as Promised } from "../../gen/paxos.ts";
+import type { Borrow, Lend, Promise as Promised } from "../../gen/paxos.ts";
 import { nextBallot } from "./ballots.ts";
 import type { Extent, State } from "./state.ts";
 
@@ -29,14 +30,13 @@ export function prepare(s: State, transfer: boolean): void {
   s.witnesses.clear();
   s.lender = null;
   s.askedMembers = s.members;
-  s.hasBorrowedConfirmation = false;
   s.setTerm(nextBallot(Math.max(s.term, s.seen), s.id, s.members), s.id);
   askForPromises(s);
 }
 
 /**
- * Called when borrowed entries have changed the members, or have confirmed a restored one. A promise may then be from an earlier
- * folder, and must not count for today's. A late copy would look like a new promise, so it takes a new ballot.
+ * Called when borrowed entries have changed the members. The promises so far may be from other voters than today's, so it takes a
+ * new ballot.
  */
 export function prepareAgain(s: State): void {
   if (mayCampaign(s)) prepare(s, false);
@@ -45,15 +45,13 @@ export function prepareAgain(s: State): void {
 
 function askForPromises(s: State): void {
   const { firstMembers } = s.members.configuration;
-  const { index: lastIndex, term: lastTerm } = s.log.last;
-  const value = { transfer: s.transfer, firstMembers, lastIndex, lastTerm };
+  const value = { transfer: s.transfer, firstMembers };
   for (const peer of votersExcept(s.askedMembers, s.id)) s.send(peer, { $case: "prepare", value });
 }
 
 /** Phase 1 (b): promises a ballot to one candidate only, and reports where this log ends. */
-export function onPrepare(s: State, from: NodeId, { lastIndex, lastTerm }: Prepare): void {
-  if (!mayVoteFor(s, lastIndex, lastTerm, from)) return;
-  const granted = s.vote === from || (s.vote === null && s.leader === null);
+export function onPrepare(s: State, from: NodeId): void {
+  const granted = hasVotedFor(s, from) || (s.vote === null && s.leader === null);
   if (granted && s.vote === null) s.setTerm(s.term, from);
   if (granted) restartElectionTimer(s);
   const { index, term } = s.log.last;
@@ -78,9 +76,8 @@ export function onPromise(s: State, from: NodeId, { granted, lastIndex, lastTerm
 
 /** Becomes the leader once a quorum has promised and no log in the quorum is ahead. Otherwise fetches the missing entries. */
 function considerPromises(s: State): void {
-  if (s.members !== s.askedMembers || s.hasBorrowedConfirmation)
-    return s.lender === null ? prepareAgain(s) : undefined;
-  const outcome = tally(s.members, s.votes);
+  if (s.members !== s.askedMembers) return s.lender === null ? prepareAgain(s) : undefined;
+  const outcome = countVotes(s);
   if (outcome === "lost") return becomeFollower(s, s.term, null);
   if (outcome === "pending") return;
   let furthest: Extent = s.log.last;
@@ -122,7 +119,7 @@ export function remindVoters(s: State): void {
 
 /** Lends entries to the candidate with this acceptor's promise. If the logs differ, replies where they may agree. */
 export function onBorrow(s: State, from: NodeId, { prevIndex, prevTerm }: Borrow): void {
-  if (s.vote !== from || s.leader !== null || s.options.isWitness) return;
+  if (!hasVotedFor(s, from) || s.leader !== null || s.options.isWitness) return;
   if (s.log.term(prevIndex) === prevTerm) return s.lendTo(from, prevIndex + 1);
   // Compacted entries are only available as a snapshot.
   if (prevIndex < s.log.base.index) return s.ask({ type: "transfer", to: from });
@@ -147,6 +144,8 @@ export function lend(s: State): void {
 /** The candidate appends the missing entries, like an acceptor that receives them from a leader. */
 export function onLend(s: State, from: NodeId, { prevIndex, prevTerm, entries }: Lend): void {
   if (s.role !== "candidate" || s.lender !== from) return;
+  // Another folder of the lender may have answered, whose log is older.
+  if (!s.votes.get(from) || !isFurther(s.extents.get(from)!, s.log.last)) return;
   // Entries from a witness's log have no content, so they must not enter a full member's log.
   if (entries.some(({ kind }) => kind === EntryKind.WITHHELD)) return;
   restartElectionTimer(s);
@@ -155,9 +154,6 @@ export function onLend(s: State, from: NodeId, { prevIndex, prevTerm, entries }:
     const index = Math.max(s.log.latestNotAfter(prevIndex, prevTerm), s.log.base.index);
     return borrow(s, { index, term: s.log.term(index)! });
   }
-  s.hasBorrowedConfirmation ||= entries.some(
-    ({ kind, term }, at) => kind === EntryKind.NOOP && term === (entries[at - 1]?.term ?? prevTerm),
-  );
   appendMissing(s, entries);
   if (isFurther(s.extents.get(from)!, s.log.last))
     borrow(s, entries.at(-1) ?? { index: prevIndex, term: prevTerm });

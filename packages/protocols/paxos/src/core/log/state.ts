@@ -21,8 +21,6 @@ export class State extends MemberState<Body, never> {
   readonly witnesses: Set<NodeId> = new Set();
   /** The members that this candidate has asked for promises. */
   askedMembers: Members = this.members;
-  /** Whether this candidate has borrowed a no-op from the middle of a term. A leader confirms a restored member with one. */
-  hasBorrowedConfirmation = false;
   /** The member that lends this candidate its missing entries. */
   lender: NodeId | null = null;
   /** When this candidate last asked the lender, and when it next reminds the voters of its ballot. */

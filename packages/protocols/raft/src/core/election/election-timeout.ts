@@ -17,6 +17,17 @@ export function restartElectionTimer(s: ReplicationState): void {
   if (s.leader !== null) s.electionDeadline += timeoutFor(s, s.leader) - ms;
 }
 
+/** Called when this member has become able to campaign. A group with a single member does not wait for an election timeout. */
+export function campaignSoon(s: ReplicationState): void {
+  const { electionDeadline, members } = s;
+  s.quiescence.attempts = 0;
+  restartElectionTimer(s);
+  const isAlone = members.all.length === 1 && members.all[0] === s.id;
+  s.electionDeadline = isAlone
+    ? Math.max(s.now, promiseEnd(s))
+    : Math.min(electionDeadline, s.electionDeadline);
+}
+
 /** Called when a follower's timer has expired. Returns true if it waits on, because the heartbeats may be behind data. */
 export function waitsForLeader(s: ReplicationState): boolean {
   const { leader, options } = s;
@@ -60,10 +71,9 @@ export function leaderIsAlive(s: ReplicationState): boolean {
 
 /** Until this time, a leader's lease may rely on this node. A candidate votes for itself, which would break that promise. */
 export function promiseEnd(s: ReplicationState): number {
-  const { options, identity, members, loyalUntil, promisedUntil = loyalUntil } = s;
+  const { options, members, loyalUntil, promisedUntil = loyalUntil } = s;
   // A sole voter has no other leader, unless that one is still removing itself.
-  const isSettled =
-    identity === null || members.index <= identity.compared || identity.copies?.continuesFromCopy;
+  const isSettled = !options.marksFolder || members.changedAt <= (s.aloneAt ?? 0) || s.continuesFromCopy;
   if (!options.leaseReads || (isSettled && isOnlyVoter(s))) return Number.NEGATIVE_INFINITY;
   return Math.max(loyalUntil, promisedUntil);
 }

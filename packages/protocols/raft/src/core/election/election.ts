@@ -1,8 +1,8 @@
 import type { NodeId } from "@coterie/host";
-import { tally, votersExcept } from "@coterie/log-engine";
+import { votersExcept } from "@coterie/log-engine";
 import type { Message, VoteRequest, VoteResponse } from "../../gen/raft.ts";
+import { countVotes, hasVotedFor } from "../folders/counting.ts";
 import { becomeFollower, becomeLeader, mayCampaign } from "../leadership.ts";
-import { mayVoteFor } from "../lost-disks/restored-folder.ts";
 import type { MemberState } from "../member-state.ts";
 import { restartElectionTimer } from "./election-timeout.ts";
 import { giveWay } from "./suspicion.ts";
@@ -22,7 +22,7 @@ export function preCampaign(s: State): void {
   if (!mayCampaign(s)) return;
   s.role = "pre-candidate";
   s.votes.set(s.id, true);
-  if (tally(s.members, s.votes) === "won") return campaign(s, false);
+  if (countVotes(s) === "won") return campaign(s, false);
   requestVotes(s, true);
 }
 
@@ -47,7 +47,7 @@ function requestVotes(s: State, preVote: boolean): void {
 export function ownVoteStored(s: State): void {
   if (s.role !== "candidate" || s.votes.has(s.id) || !s.persistence.stateIsDurable) return;
   s.votes.set(s.id, true);
-  if (tally(s.members, s.votes) === "won") becomeLeader(s);
+  if (countVotes(s) === "won") becomeLeader(s);
 }
 
 /**
@@ -61,9 +61,9 @@ export function onTimeoutNow(s: State, from: NodeId): void {
 
 /** Grants at most one vote in a term, and only to a candidate whose log is up-to-date (§5.4.1). */
 export function onVoteRequest(s: State, from: NodeId, term: number, request: VoteRequest): void {
-  if (!mayVoteFor(s, request.lastLogIndex, request.lastLogTerm, from)) return;
   const { preVote } = request;
-  const mayVote = s.vote === from || (s.vote === null && s.leader === null) || (preVote && term > s.term);
+  const mayVote =
+    hasVotedFor(s, from) || (s.vote === null && s.leader === null) || (preVote && term > s.term);
   const granted = mayVote && term >= s.term && s.log.isUpToDate(request.lastLogIndex, request.lastLogTerm);
   const isAhead = request.lastLogIndex !== s.log.last.index || request.lastLogTerm !== s.log.last.term;
   if (granted && preVote && !giveWay(s, from, isAhead)) return;
@@ -80,7 +80,7 @@ export function onVoteResponse(s: State, from: NodeId, response: VoteResponse): 
   const awaited = response.preVote ? s.role === "pre-candidate" : s.role === "candidate";
   if (!awaited || s.votes.has(from)) return;
   s.votes.set(from, response.granted);
-  const outcome = tally(s.members, s.votes);
+  const outcome = countVotes(s);
   if (outcome === "lost") becomeFollower(s, s.term, null);
   else if (outcome === "won")
     if (response.preVote) campaign(s, false);

@@ -1,4 +1,5 @@
 import type { NodeId } from "@coterie/host";
+import { isUncounted } from "../folders/counting.ts";
 import { hash } from "../quiescence-state.ts";
 import type { Progress } from "../replication/progress.ts";
 import type { HandoverFailure, ReplicationState } from "../replication-state.ts";
@@ -74,8 +75,8 @@ export function spreadSuccessor(s: ReplicationState, except: readonly NodeId[]):
 }
 
 /** Whether a voter lacks only entries that are on their way. */
-function isUpToDate(s: ReplicationState, peer: NodeId, { state, match, isUnconfirmed }: Progress): boolean {
-  if (state !== "replicate" || isUnconfirmed || match < s.log.base.index) return false;
+function isUpToDate(s: ReplicationState, peer: NodeId, { state, match }: Progress): boolean {
+  if (state !== "replicate" || match < s.log.base.index) return false;
   if (match >= s.commit) return true;
   const lateMs = s.logTimeBase + (s.now - s.leaderSince) - s.log.position(match + 1).time;
   return match >= s.termStart && lateMs <= s.options.heartbeatIntervalMs + answerMs(s, peer);
@@ -95,7 +96,9 @@ function transferMs(s: ReplicationState, to: NodeId): number {
 }
 
 export function mayLead(s: ReplicationState, peer: NodeId): boolean {
-  return s.progress.has(peer) && s.members.isVoter(peer) && !s.members.isWitness(peer);
+  return (
+    s.progress.has(peer) && s.members.isVoter(peer) && !s.members.isWitness(peer) && !isUncounted(s, peer)
+  );
 }
 
 /** Begins a transfer. Returns the successor, or null if there is no successor or this node does not lead. */

@@ -2,7 +2,8 @@ import type { NodeId } from "@coterie/host";
 import { Configuration, EntryKind, type Member, Members, tally } from "@coterie/log-engine";
 import { otherPrioritiesOf } from "../election/founders-priorities.ts";
 import { askToCampaign, successor } from "../election/leadership-transfer.ts";
-import { commitTermFor } from "../heartbeats.ts";
+import { withMarks } from "../folders/charter.ts";
+import { folderOf, isUncounted } from "../folders/counting.ts";
 import { appendOwn, becomeFollower } from "../leadership.ts";
 import { mayBeAlive } from "../quiescence.ts";
 import type { ReplicationState } from "../replication-state.ts";
@@ -17,6 +18,7 @@ export type ChangeRefusal =
   | "quorum"
   | "weights"
   | "other-kind"
+  | "unreachable"
   | "changed"
   | "unchanged";
 
@@ -41,7 +43,8 @@ export function changeMembers(s: ReplicationState, wanted: WantedMembers): numbe
   if (s.role !== "leader") return "not-leader";
   // Until a leader has committed an entry of its own term, another change may be in progress without its knowledge.
   if (s.members.isJoint || s.members.index > s.commit || s.commit < s.termStart) return "in-progress";
-  if (wanted.expect !== undefined && wanted.expect !== s.members.index) return "changed";
+  const { expect = s.members.index } = wanted;
+  if (expect < s.members.changedAt || expect > s.members.index) return "changed";
   const ids = [...wanted.voters, ...wanted.learners].map(({ id }) => id);
   const areDistinct = new Set(ids).size === ids.length && !ids.includes("");
   if (wanted.voters.length === 0 || !areDistinct) return "no-such-configuration";
@@ -49,24 +52,46 @@ export function changeMembers(s: ReplicationState, wanted: WantedMembers): numbe
   const refusal = refuseWitnesses(s.members, wanted) ?? refuseQuorum(wanted.voters, commitQuorum);
   if (refusal) return refusal;
   const { configuration } = s.members;
-  const target: Configuration = {
+  if (!canEverDecide(s, wanted.voters, commitQuorum)) return "unreachable";
+  const unmarked: Configuration = {
     voters: sorted(wanted.voters),
     outgoing: [],
     learners: sorted(wanted.learners),
     ...(commitQuorum > 0 ? { commitQuorum } : {}),
     firstMembers: configuration.firstMembers,
   };
+  // A voter keeps its mark until a renewal. So does a new one that has not answered yet, whose mark is that of no folder.
+  const markOf = (id: NodeId): number | undefined =>
+    s.members.isVoter(id) ? s.members.markOf(id) : (folderOf(s, id)?.mark ?? 0);
+  const target = s.options.marksFolder ? withMarks(unmarked, markOf) : unmarked;
   // Only an entry can replace the priorities of the other founders.
-  if (same(configuration, target) && otherPrioritiesOf(s) === undefined) return "unchanged";
+  if (same({ ...configuration, renews: undefined }, target) && otherPrioritiesOf(s) === undefined)
+    return "unchanged";
   const { explicitLeave = false } = wanted;
-  if (!explicitLeave && isOneStep(s.members, target)) return append(s, target);
+  if (!explicitLeave && isOneStep(s.members, target)) return appendConfiguration(s, target);
   const { voters: outgoing, commitQuorum: outgoingCommitQuorum } = configuration;
-  return append(s, {
+  return appendConfiguration(s, {
     ...target,
     outgoing,
     ...(outgoingCommitQuorum ? { outgoingCommitQuorum } : {}),
     ...(explicitLeave ? { explicitLeave } : {}),
   });
+}
+
+/** Whether these voters have a quorum of listed folders. A renewal needs that quorum too, so without it the group would be lost. */
+function canEverDecide(s: ReplicationState, voters: readonly Member[], commitQuorum = 0): boolean {
+  const hasVote = (id: NodeId): boolean =>
+    s.members.isVoter(id) ? s.members.markOf(id) !== 0 && !isUncounted(s, id) : s.heard.has(id);
+  const ids = voters.map(({ id }) => id).filter(hasVote);
+  return !s.options.marksFolder || areEnough(voters, commitQuorum, ids);
+}
+
+function areEnough(voters: readonly Member[], commitQuorum: number, ids: readonly NodeId[]): boolean {
+  const quorum = commitQuorum ? { commitQuorum } : {};
+  const members = new Members(0, { voters: [...voters], outgoing: [], learners: [], ...quorum });
+  // A commit quorum may be larger than a majority. If it exceeds the number of voters, `changeMembers` refuses the change.
+  const canCommit = ids.length >= Math.min(commitQuorum, voters.length);
+  return canCommit && tally(members, new Map(ids.map((id) => [id, true]))) === "won";
 }
 
 /**
@@ -91,18 +116,19 @@ function isAlike(before: readonly Member[], after: readonly Member[]): boolean {
 /** Leaves a committed joint configuration that lasts until the caller ends it. */
 export function leaveJoint(s: ReplicationState): number | ChangeRefusal {
   if (s.role !== "leader") return "not-leader";
-  if (!s.members.isJoint) return "unchanged";
+  if (!s.members.isJoint || s.members.isRenewing) return "unchanged";
   return s.members.index > s.commit || s.commit < s.termStart ? "in-progress" : leave(s);
 }
 
 function leave(s: ReplicationState): number {
-  const { voters, learners, commitQuorum, firstMembers } = s.members.configuration;
-  return append(s, {
+  const { voters, learners, commitQuorum, firstMembers, renews } = s.members.configuration;
+  return appendConfiguration(s, {
     voters,
     outgoing: [],
     learners,
     ...(commitQuorum ? { commitQuorum } : {}),
     firstMembers,
+    renews,
   });
 }
 
@@ -135,7 +161,7 @@ function refuseQuorum(voters: readonly Member[], commitQuorum: number): ChangeRe
   return commitQuorum > voters.length || hasWitness ? "quorum" : undefined;
 }
 
-function append(s: ReplicationState, configuration: Configuration): number {
+export function appendConfiguration(s: ReplicationState, configuration: Configuration): number {
   appendOwn(s, EntryKind.CONFIGURATION, "", 0, Configuration.encode(configuration).finish());
   s.adopt(s.log.entry(s.log.lastIndex)!);
   return s.log.lastIndex;
@@ -183,6 +209,8 @@ function differenceOf(before: readonly NodeId[], after: readonly Member[]): numb
 /** Which voters of a configuration respond to this leader, and whether they are enough to commit entries. */
 export interface Reach {
   readonly isEnough: boolean;
+  /** Whether they could be enough, if the silent ones returned. */
+  readonly isPossible: boolean;
   readonly answer: readonly NodeId[];
   /** Members that have responded before, but not lately. */
   readonly silent: readonly NodeId[];
@@ -197,25 +225,20 @@ export function reachOf(
   s: ReplicationState,
   { voters, commitQuorum }: Pick<WantedMembers, "voters" | "commitQuorum">,
 ): Reach {
-  const quorum = commitQuorum ? { commitQuorum } : {};
-  const members = new Members(0, { voters: [...voters], outgoing: [], learners: [], ...quorum });
   const answeredAt = (id: NodeId): number | undefined =>
     s.progress.has(id) ? s.progress.get(id)!.answeredAt : s.probed.get(id);
   const answers = (id: NodeId): boolean => {
     const at = answeredAt(id);
     return at !== undefined && (mayBeAlive(s, id) || s.now - at < timeoutFor(s, id));
   };
-  // A node that joins is not listed: the voters accept its new folder without a further change.
-  const unconfirmed = members.voters.filter(
-    (id) => s.members.isVoter(id) && s.progress.get(id)?.isUnconfirmed,
-  );
-  const counted = members.voters.filter((id) => !unconfirmed.includes(id));
+  const ids = voters.map(({ id }) => id);
+  const unconfirmed = ids.filter((id) => isUncounted(s, id));
+  const counted = ids.filter((id) => !unconfirmed.includes(id));
   const answer = counted.filter((id) => id === s.id || answers(id));
   const others = counted.filter((id) => !answer.includes(id));
-  // A commit quorum may be larger than a majority. If it exceeds the number of voters, `changeMembers` refuses the change.
-  const canCommit = answer.length >= Math.min(commitQuorum ?? 0, voters.length);
   return {
-    isEnough: canCommit && tally(members, new Map(answer.map((id) => [id, true]))) === "won",
+    isEnough: areEnough(voters, commitQuorum ?? 0, answer),
+    isPossible: canEverDecide(s, voters, commitQuorum),
     answer,
     silent: others.filter((id) => answeredAt(id) !== undefined),
     never: others.filter((id) => answeredAt(id) === undefined),
@@ -232,7 +255,7 @@ export function probeNodes(s: ReplicationState, ids: readonly NodeId[]): void {
     if (id === s.id || s.progress.has(id)) continue;
     s.send(id, {
       $case: "heartbeat",
-      value: { leaderCommit: 0, ...commitTermFor(s, 0), round, firstMembers },
+      value: { leaderCommit: 0, round, firstMembers },
     });
   }
 }

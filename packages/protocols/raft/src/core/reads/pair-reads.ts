@@ -1,6 +1,5 @@
 import type { NodeId } from "@coterie/host";
-import { reachedByQuorum } from "@coterie/log-engine";
-import { isUnconfirmed } from "../lost-disks/disk-identity.ts";
+import { reachedByFolders } from "../folders/counting.ts";
 import type { ReplicationState } from "../replication-state.ts";
 
 // A follower that forms a quorum with its leader reads in one round trip. The leader's response takes the place of a heartbeat,
@@ -8,8 +7,8 @@ import type { ReplicationState } from "../replication-state.ts";
 
 /** Whether this leader knows what is committed, and needs only this follower to confirm that it leads. */
 export function isQuorumWith(s: ReplicationState, follower: NodeId): boolean {
-  if (s.commit < s.termStart || s.progress.get(follower)?.isUnconfirmed !== false) return false;
-  return reachedByQuorum(s.members, (voter) => Number(voter === s.id || voter === follower)) > 0;
+  if (s.commit < s.termStart || !s.progress.has(follower)) return false;
+  return reachedByFolders(s, (voter) => Number(voter === s.id || voter === follower)) > 0;
 }
 
 /**
@@ -20,7 +19,7 @@ export function takeOffers(s: ReplicationState): void {
   const { asked, offers, timed } = s.reads;
   if (!offers?.size) return;
   for (const [ticket, { term, index }] of offers) {
-    if (asked.has(ticket) && term === s.term && !isUnconfirmed(s)) {
+    if (asked.has(ticket) && term === s.term) {
       if (index > s.commit && s.log.term(index) !== term) continue;
       s.commitTo(index);
       if (ticket === timed?.ticket) s.freshness.learn(timed.at, index);

@@ -1,9 +1,9 @@
 import type { NodeId } from "@coterie/host";
-import { reachedByQuorum, votersExcept } from "@coterie/log-engine";
+import { votersExcept } from "@coterie/log-engine";
 import type { ReadRequest, ReadResponse } from "../../gen/leader.ts";
+import { folderOf, reachedByFolders } from "../folders/counting.ts";
 import { sendHeartbeats } from "../heartbeats.ts";
-import { isUnconfirmed } from "../lost-disks/disk-identity.ts";
-import { hasCommittedOther, hasSkippedTerms } from "../lost-disks/restored-folder.ts";
+import { hasCommittedOther, hasSkippedTerms } from "../membership/recovered-group.ts";
 import { noteActivity } from "../quiescence.ts";
 import type { LeaderMessage, ReplicationState } from "../replication-state.ts";
 import { roundTripTo } from "../timeouts.ts";
@@ -48,11 +48,9 @@ export function flushReads(s: ReplicationState): void {
 
 /** Responds to the reads of all rounds in which a majority has confirmed that this node leads. */
 export function confirmReads(s: ReplicationState): void {
-  const confirmed = reachedByQuorum(s.members, (voter) => {
-    if (voter === s.id) return s.reads.round;
-    const progress = s.progress.get(voter);
-    return progress === undefined || progress.isUnconfirmed ? 0 : progress.round;
-  });
+  const confirmed = reachedByFolders(s, (voter) =>
+    voter === s.id ? s.reads.round : (s.progress.get(voter)?.round ?? 0),
+  );
   s.reads.lease.confirmed(confirmed);
   s.freshness.confirmed(confirmed);
   for (const { index, batches } of s.reads.takeUpTo(confirmed))
@@ -101,8 +99,7 @@ export function onQuorumRead(
       lastTerm: s.log.last.term,
       surveyed: true,
     };
-    // A member with a new or restored disk does not know how far its log went.
-    if (!isUnconfirmed(s)) s.send(from, { $case: "readResponse", value: answer });
+    s.send(from, { $case: "readResponse", value: answer });
     return true;
   }
   if ($case !== "readResponse" || !("surveyed" in value) || value.surveyed !== true) return false;
@@ -116,13 +113,13 @@ function onLogEnd(s: ReplicationState, from: NodeId, { ticket, index, lastTerm }
   const { members, reads } = s;
   // The voter may have been restored, and have another entry than this member has committed. A compacted entry proves nothing.
   if (lastTerm !== undefined && index <= s.commit && s.log.term(index) !== lastTerm) return;
-  reads.quorum.note(members, from, { ticket, index });
+  if (members.lists(from, folderOf(s, from))) reads.quorum.note(members, from, { ticket, index });
   // This configuration is not committed and may still be truncated, so its quorums cannot confirm a read.
   if (members.index > s.commit) return;
   // Until the first entry is committed, each member still has its own program's state.
-  if (s.commit === 0 && s.group) return;
+  if (s.commit === 0 && s.options.founding) return;
   const own = { ticket: Number.MAX_SAFE_INTEGER, index: s.log.lastIndex };
-  if (!isUnconfirmed(s)) reads.quorum.note(members, s.id, own);
+  if (members.lists(s.id, s.folder)) reads.quorum.note(members, s.id, own);
   const confirmed = reads.quorum.confirmed(members, s.commit);
   for (const asked of reads.asked.keys()) {
     if (asked > confirmed) continue;

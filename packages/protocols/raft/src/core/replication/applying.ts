@@ -1,5 +1,6 @@
-import { EntryKind } from "@coterie/log-engine";
 import { noteSlice } from "../election/backlog.ts";
+import { noteFirstEntry } from "../folders/charter.ts";
+import { isOnlyVoter } from "../membership/first-members.ts";
 import type { ReplicationState } from "../replication-state.ts";
 
 /** The size of a slice in bytes. Entries are applied in slices, so that other work can run in between. */
@@ -16,18 +17,19 @@ export function applyCommitted(s: ReplicationState): void {
   const to = Math.min(s.commit, s.persistence.stable);
   if (s.applying || to < from) return;
   // The first entry is a slice of its own, so that a snapshot can keep the first state.
-  const last = from === 1 && s.group ? 1 : to;
+  const last = from === 1 && s.options.founding ? 1 : to;
   const entries = s.reader.read(s, from, last, Math.min(s.options.messageBytesMax, sliceBytesMax));
   if (entries === undefined) return;
   s.applying = true;
   noteSlice(s, to);
-  if (from === 1 && s.group?.committed(entries[0]!, s.members)) s.persistence.stateNoted?.();
-  s.isInUse ||= entries.some(({ kind }) => kind === EntryKind.COMMAND);
+  if (from === 1) noteFirstEntry(s, entries[0]!);
   const { index, term, time } = entries.at(-1)!;
   s.lastApplied = { index, term, time };
-  // Check each configuration, because one slice may both remove a voter and add it again. It is then a new node.
-  for (const members of s.history.upTo(index))
-    if (s.identity?.dropRemoved(members)) s.persistence.stateChanged();
+  const { changedAt } = s.members;
+  if (changedAt > (s.aloneAt ?? 0) && changedAt <= index && s.options.marksFolder && isOnlyVoter(s)) {
+    s.aloneAt = changedAt;
+    s.persistence.stateNoted?.();
+  }
   s.history.forgetBefore(index);
   s.proposals.arrived(entries, s.id);
   s.proposals.releaseBefore(term);

@@ -1,5 +1,5 @@
 import type { NodeId } from "@coterie/host";
-import { reachedByQuorum } from "@coterie/log-engine";
+import { reachedByFolders } from "../folders/counting.ts";
 import type { ReplicationState } from "../replication-state.ts";
 import { isOverdue } from "../timeouts.ts";
 
@@ -20,7 +20,7 @@ export function followerStatus(s: ReplicationState, id: NodeId): FollowerStatus 
   const receives = progress?.state === "snapshot" && !isOverdue(s, "response", id, progress.lastContact);
   return {
     sentRound: s.reads.round,
-    answeredRound: Math.min(roundOf(id), reachedByQuorum(s.members, roundOf)),
+    answeredRound: Math.min(roundOf(id), reachedByFolders(s, roundOf)),
     transfer: receives ? progress.transfers : undefined,
   };
 }

@@ -45,11 +45,8 @@ export class Progress {
   answeredAt: number | undefined;
   /** The index of the follower's last proposal. The follower is notified as soon as this entry is committed. */
   awaited: number;
-  /**
-   * Whether the follower's folder is new or restored and not confirmed yet, so that its responses do not count towards any
-   * quorum. Undefined before the follower's first message.
-   */
-  isUnconfirmed?: boolean;
+  /** The leader's commit index and heartbeat round when it began to track this folder. */
+  readonly since: { readonly commit: number; readonly round: number };
   /** How far a voter with a priority has applied its log. Undefined until it has answered a heartbeat. */
   backlog?: Backlog | undefined;
   /** In the state `probe`: whether a request is outstanding. */
@@ -68,7 +65,13 @@ export class Progress {
   #inFlight: InFlight[] = [];
   #bytesInFlight = 0;
 
-  constructor(follower: NodeId, next: number, now: number) {
+  constructor(
+    follower: NodeId,
+    next: number,
+    now: number,
+    since: Progress["since"] = { commit: 0, round: 0 },
+  ) {
+    this.since = since;
     this.reader = new LogReader(follower);
     this.next = next;
     // The follower may be waiting for proposals that an earlier leader has appended, so notify it about all of them.

@@ -3,14 +3,14 @@ import { type Entry, EntryKind, reachedByQuorum, sizeOf } from "@coterie/log-eng
 import { firstEntryHeadBytes } from "@coterie/log-engine/internal";
 import type { AppendRequest, AppendResponse, Heartbeat, HeartbeatResponse } from "../../gen/leader.ts";
 import { backlogReport, noteBacklog } from "../election/backlog.ts";
+import { folderOf, reachedByFolders } from "../folders/counting.ts";
+import { hasAcknowledged } from "../folders/own-folder.ts";
 import { firstMembersFor, sendHeartbeat } from "../heartbeats.ts";
-import { resetProgress } from "../leadership.ts";
-import { isUnconfirmed } from "../lost-disks/disk-identity.ts";
-import { hasCommittedOther, noticeLostEntries } from "../lost-disks/restored-folder.ts";
 import { afterCommit } from "../membership/membership-changes.ts";
+import { hasCommittedOther } from "../membership/recovered-group.ts";
 import { restAnswered, restIfIdle } from "../quiescence.ts";
 import { confirmReads } from "../reads/reads.ts";
-import type { LeaderMessage, ReplicationState } from "../replication-state.ts";
+import type { ReplicationState } from "../replication-state.ts";
 import { sendSnapshot } from "../snapshots/snapshot-transfer.ts";
 import type { Progress } from "./progress.ts";
 
@@ -27,16 +27,15 @@ const probeBytesMax = 1_024;
  */
 function lastIndexFor(s: ReplicationState, peer: NodeId): number {
   if (!s.members.isWitness(peer)) return s.log.lastIndex;
-  return reachedByQuorum(s.members, (voter) =>
-    s.members.isWitness(voter) ? s.log.lastIndex : reachedBy(s, voter),
-  );
+  return reachedByQuorum(s.members, (voter, isOutgoing = false) => {
+    if (s.members.isWitness(voter)) return s.log.lastIndex;
+    return s.members.counts(voter, folderOf(s, voter), isOutgoing) ? reachedBy(s, voter) : 0;
+  });
 }
 
 /** The index up to which a voter's log is known to be durable. */
 function reachedBy(s: ReplicationState, voter: NodeId): number {
-  if (voter === s.id) return s.persistence.stable;
-  const progress = s.progress.get(voter);
-  return progress === undefined || progress.isUnconfirmed ? 0 : progress.match;
+  return voter === s.id ? s.persistence.stable : (s.progress.get(voter)?.match ?? 0);
 }
 
 /** Sends every follower its missing entries, as far as the follower's window allows. */
@@ -117,7 +116,7 @@ function sendEntries(s: ReplicationState, peer: NodeId, progress: Progress, last
 
 /** Whether a member with an empty log needs a snapshot, because the first entry lacks the state that the group began with. */
 function needsFirstState(s: ReplicationState, peer: NodeId): boolean {
-  if (s.group === undefined || s.lastApplied.index === 0 || s.members.isWitness(peer)) return false;
+  if (!s.options.founding || s.lastApplied.index === 0 || s.members.isWitness(peer)) return false;
   return s.log.bytesBetween(0, 1) <= sizeOf({ data: { length: firstEntryHeadBytes } });
 }
 
@@ -152,14 +151,6 @@ export function onAppendResponse(s: ReplicationState, from: NodeId, response: Ap
   const progress = s.progress.get(from);
   if (s.role !== "leader" || progress === undefined) return;
   noteContact(s, progress, response.round);
-  // An unconfirmed member has lost entries that it had acknowledged, so it has lost its disk once more.
-  if (
-    response.rejected &&
-    progress.isUnconfirmed &&
-    response.hintIndex < progress.match &&
-    response.index > 0
-  )
-    return resetProgress(s, from);
   if (response.rejected) return onRejected(s, progress, response);
 
   if (response.index > s.log.lastIndex)
@@ -212,28 +203,10 @@ function noteContact(s: ReplicationState, progress: Progress, round: number): vo
   confirmReads(s);
 }
 
-/** Records whether a follower counts towards quorums, as stated in each of its messages. See disk-identity.ts. */
-export function noteWhetherItCounts(
-  s: ReplicationState,
-  from: NodeId,
-  { newborn: isUnconfirmed = false }: LeaderMessage<unknown>,
-): void {
-  const progress = s.progress.get(from);
-  if (progress === undefined || progress.isUnconfirmed === isUnconfirmed) return;
-  if (isUnconfirmed) resetProgress(s, from);
-  else {
-    // The message may be a late one from the member's earlier disk, so the responses of the unconfirmed disk must not count.
-    if (progress.isUnconfirmed) progress.round = 0;
-    if (progress.isUnconfirmed && progress.match > s.commit) resetProgress(s, from);
-    s.progress.get(from)!.isUnconfirmed = false;
-  }
-  advanceCommit(s);
-}
-
 /** An entry of this term is committed once a quorum holds it durably, and so are all entries before it (§5.3, §5.4.2). */
 export function advanceCommit(s: ReplicationState): void {
   if (s.role !== "leader") return;
-  const index = reachedByQuorum(s.members, (voter) => reachedBy(s, voter));
+  const index = reachedByFolders(s, (voter) => reachedBy(s, voter));
   if (index <= s.commit || s.log.term(index) !== s.term) return;
   s.uncommittedBytes -= s.log.bytesBetween(Math.max(s.commit, s.termStart - 1), index);
   s.commitTo(index);
@@ -247,8 +220,7 @@ export function advanceCommit(s: ReplicationState): void {
 export function onAppendRequest(s: ReplicationState, from: NodeId, request: AppendRequest): void {
   const { prevLogIndex, prevLogTerm, entries, leaderCommit, round } = request;
   if (!areValid(s, prevLogIndex, entries)) return;
-  if (contradictsCommit(s, request))
-    return s.ask({ type: "stranger", reason: "diverged", to: from, divergedAt: s.commit });
+  if (contradictsCommit(s, request)) return s.ask({ type: "notice", what: "diverged", peer: from });
   const accept = (index: number): void =>
     s.sendOnceDurable(from, { $case: "appendResponse", value: accepted(index, round) }, index);
 
@@ -282,7 +254,6 @@ export function onAppendRequest(s: ReplicationState, from: NodeId, request: Appe
   appendMissing(s, entries);
   // Only the log up to the end of this request is known to agree with the leader's. Later entries may differ.
   const verified = prevLogIndex + entries.length;
-  if (isUnconfirmed(s)) s.verified = { term: s.term, index: Math.max(verified, verifiedIndex(s)) };
   s.commitTo(Math.min(leaderCommit, verified));
   accept(verified);
 }
@@ -312,9 +283,6 @@ export function takeDeferred(s: ReplicationState): void {
   if (deferred?.term === s.term && deferred.from === s.leader)
     onAppendRequest(s, deferred.from, deferred.request);
 }
-
-const verifiedIndex = ({ verified, term }: ReplicationState): number =>
-  verified?.term === term ? verified.index : 0;
 
 /** Truncates the log at the first conflicting entry, if there is one, and appends the missing entries. */
 export function appendMissing(s: ReplicationState, entries: readonly Entry[]): void {
@@ -360,17 +328,7 @@ function accepted(index: number, round: number): AppendResponse {
 
 export function onHeartbeat(s: ReplicationState, from: NodeId, heartbeat: Heartbeat): void {
   const { leaderCommit, round, rest } = heartbeat;
-  noticeLostEntries(s, from, heartbeat);
-  // The leader may rely on entries that this member had before its folder was restored. Only append requests show how far the
-  // logs agree.
-  if (!isUnconfirmed(s)) s.commitTo(Math.min(leaderCommit, s.log.lastIndex));
-  else if (leaderCommit > s.log.lastIndex) {
-    const { index: hintIndex, term: hintTerm } = s.log.last;
-    s.send(from, {
-      $case: "appendResponse",
-      value: { rejected: true, index: leaderCommit, hintIndex, hintTerm, round },
-    });
-  } else s.commitTo(Math.min(leaderCommit, verifiedIndex(s)));
+  if (hasAcknowledged(s, from, heartbeat)) s.commitTo(Math.min(leaderCommit, s.log.lastIndex));
   if (!hasCommittedOther(s, heartbeat.freshIndex ?? 0)) s.freshness.returned(heartbeat);
   // A heartbeat that only delivers a new commit index repeats its round, and needs no response.
   if (round <= s.answered.round && s.answered.term === s.term && rest !== true) return;

@@ -1,8 +1,9 @@
 import type { NodeId } from "@coterie/host";
 import { Members, type SnapshotMeta, type SnapshotOrigin } from "@coterie/log-engine";
 import { recoveredIn } from "../fingerprint.ts";
+import { hasOtherGroupId } from "../folders/charter.ts";
 import { becomeFollower } from "../leadership.ts";
-import { hasOtherFirstMembers, hasOtherGroupId } from "../membership/first-members.ts";
+import { hasOtherFirstMembers } from "../membership/first-members.ts";
 import type { Progress } from "../replication/progress.ts";
 import type { ReplicationState } from "../replication-state.ts";
 
@@ -59,10 +60,6 @@ export function installSnapshot(s: ReplicationState, from: NodeId, meta: Snapsho
       new Members(configurationIndex, configuration ?? { voters: [], outgoing: [], learners: [] }),
     );
     s.membersChanged();
-    if (s.identity?.dropRemoved(s.members)) {
-      s.identity.unverified = new Set(s.identity.met.keys());
-      s.persistence.stateChanged();
-    }
     s.ask({ type: "restore", meta });
   }
   const index = Math.min(meta.index, s.commit);

@@ -17,6 +17,7 @@ export class Admission {
   readonly #catchUp: CatchUp;
   /** Responses up to this heartbeat round may come from a disk that the node had lost before the call. */
   readonly #staleRound: number;
+  readonly #since: number;
   #advances = 0;
   /** Otherwise two calls with different addresses would overwrite each other for ever. */
   #hasStoredAddress = false;
@@ -28,6 +29,7 @@ export class Admission {
     const { core, clock } = parts;
     if (address !== "" && id !== core.inspection.id) parts.connect(id, address);
     this.#parts = parts;
+    this.#since = clock.now();
     this.#catchUp = new CatchUp(core, id);
     this.#staleRound = core.follower(id, clock.now()).sentRound;
   }
@@ -63,6 +65,7 @@ export class Admission {
     if (members.weights && member.set === undefined)
       return { refusal: "weights", text: "Call addLearner, and then changeMembers." };
     if (!known && request.wasMember) return { refusal: "changed", text: "It was removed during the call." };
+    if ((core.refusedAt(id) ?? Number.NEGATIVE_INFINITY) > this.#since) return { refusal: "other-group" };
 
     const answers = known
       ? core.follower(id, clock.now()).answeredRound > this.#staleRound
@@ -72,15 +75,14 @@ export class Admission {
 
     const asLearner = { voters: without(voters, id), learners: [...without(learners, id), member] };
     const asVoter = { voters: [...without(voters, id), member], learners: without(learners, id) };
-    // A voter that has lost its disk starts again as a learner. After that, no member relies on its earlier votes.
-    if (!known || (members.isVoter(id) && isUncounted?.(id))) return this.#change(asLearner, request);
+    if (!known) return this.#change(asLearner, request);
     if (member.address !== known.address)
       return this.#change(members.isVoter(id) ? asVoter : asLearner, request);
-    if (members.isVoter(id) && (id === self || matchIndex(id) >= members.index)) return { isDone: true };
+    // The leader gives a new folder its vote by itself.
+    const hasVote = members.isVoter(id) && !isUncounted?.(id);
+    if (hasVote && (id === self || matchIndex(id) >= members.index)) return { isDone: true };
     if (!members.isVoter(id) && this.#catchUp.isDone(clock.now(), timeoutFor(id)))
       return this.#change(asVoter, request);
-    if (isUncounted?.(id) && matchIndex(id) >= members.index)
-      return { text: `The voters have not confirmed the folder of ${id}: can it reach all of them?` };
     return { text: `${id} has not caught up: it has ${matchIndex(id)} of ${commitIndex} entries.` };
   }
 
@@ -103,6 +105,7 @@ export function beginChange(
     return { text: `The group would be left without a reachable majority. ${describeReach(reach)}` };
   const result = core.changeMembers({ ...wanted, expect: membersIndex }, clock.now());
   if (typeof result === "number") onBegun?.();
+  else if (result === "unreachable") return { text: describeReach(reach) };
   else if (result !== "in-progress" && result !== "changed") return { refusal: result };
   return changing;
 }

@@ -24,7 +24,7 @@ export interface MembershipParts {
   readonly clock: Clock;
   readonly core: Pick<
     LeaderCore<MessageBody, never>,
-    "inspection" | "changeMembers" | "leaveJoint" | "reach" | "probe" | "lag" | "follower"
+    "inspection" | "changeMembers" | "leaveJoint" | "reach" | "probe" | "lag" | "follower" | "refusedAt"
   >;
   readonly touch: () => void;
   /** Connects to a member's address. Throws if the address is invalid. */
@@ -121,10 +121,24 @@ export class Membership {
     for (const { id } of [...wanted.voters, ...wanted.learners])
       if (addresses[id] && id !== self) connect(id, addresses[id]);
     const deadline = this.#deadline(wait);
-    if (!wait.force) await this.#demandReach(wanted, wait);
+    await this.#demandReach(wanted, wait);
+    // The caller cannot foresee the leader's own changes, so they delay this one instead of refusing it.
+    while (this.#isRenewing && clock.now() < deadline) await this.#pause(wait.signal);
     const result = core.changeMembers(wanted, clock.now());
     if (typeof result === "number" && !wait.force) this.#warnOfLateVoters();
     return this.#committed(result, this.#until(deadline, wait));
+  }
+
+  get #isRenewing(): boolean {
+    const { role, members, commitIndex } = this.#parts.core.inspection;
+    const isPending = members.isJoint || members.index > commitIndex;
+    return role === "leader" && members.changedAt < members.index && isPending;
+  }
+
+  async #pause(signal: AbortSignal | undefined): Promise<void> {
+    const { clock, heartbeatIntervalMs } = this.#parts;
+    await sleepUntil(clock, clock.now() + heartbeatIntervalMs, signal);
+    if (this.#stopped) throw this.#stopped();
   }
 
   /** In a busy group, a voter is often late for a moment. So the warning comes only if the new voters stay late for a timeout. */
@@ -146,31 +160,31 @@ export class Membership {
 
   /**
    * Refuses a change after which no majority would respond. The group could not commit anything any more, not even a change
-   * that undoes this one. Silent members and new nodes get some time to respond.
+   * that undoes this one. Silent members and new nodes get some time to respond. With `force`, it is enough that their folders
+   * are known.
    */
   async #demandReach(
     wanted: WantedMembers,
-    { signal, timeoutMs = this.#parts.timeoutMs }: Wait,
+    { signal, force, timeoutMs = this.#parts.timeoutMs }: ChangeOptions,
   ): Promise<void> {
-    const { clock, core, touch, heartbeatIntervalMs, timeoutFor } = this.#parts;
+    const { clock, core, touch, timeoutFor } = this.#parts;
     const { commitQuorum = this.current.commitQuorum } = wanted;
     const began = clock.now();
     const members = { voters: wanted.voters, ...(commitQuorum ? { commitQuorum } : {}) };
     while (core.inspection.role === "leader") {
       const now = clock.now();
       const reach = core.reach(members, now);
-      const { isEnough, silent, never } = reach;
-      if (isEnough) return;
+      const { isEnough, isPossible, silent, never, unconfirmed } = reach;
+      if (force ? isPossible : isEnough) return;
       const patienceMs =
-        never.length > 0
+        never.length > 0 || unconfirmed
           ? timeoutMs / 2
           : Math.min(timeoutMs / 2, 2 * Math.max(...[core.inspection.id, ...silent].map(timeoutFor)));
       if (now - began >= patienceMs) throw this.#refusal("unreachable", undefined, describeReach(reach));
       // Also probe nodes that only responded during an earlier change: they are not members, so nothing else contacts them.
       core.probe([...silent, ...never], now);
       touch();
-      await sleepUntil(clock, now + heartbeatIntervalMs, signal);
-      if (this.#stopped) throw this.#stopped();
+      await this.#pause(signal);
     }
   }
 
@@ -257,7 +271,7 @@ export class Membership {
     await this.#promote(joining, leaving, wait, deadline);
   }
 
-  /** A voter that has lost its disk starts again as a learner. After that, no member relies on its earlier votes. */
+  /** A voter that replaces itself starts again as a learner. */
   async #demote(id: NodeId, address: string, wait: ChangeOptions): Promise<void> {
     const { id: self, role } = this.#parts.core.inspection;
     // A leader that became a learner would step down, and could not promote itself.
@@ -340,15 +354,15 @@ export class Membership {
   }
 }
 
-export function describeReach({ answer, silent, never, unconfirmed = [] }: Reach): string {
+export function describeReach({ isPossible, answer, silent, never, unconfirmed = [] }: Reach): string {
   const parts = [
     `Voters that answer: ${answer.join(", ") || "none"}.`,
     silent.length > 0 ? `${silent.join(", ")} answered before, but not lately.` : "",
     never.length > 0 ? `${never.join(", ")} never answered: is it running, and is its address right?` : "",
     ...unconfirmed.map(
-      (id) => `${id} does not count, because its folder is new or restored: replace it with itself.`,
+      (id) => `${id} does not count until it has caught up, because its folder is new or a copy.`,
     ),
-    "Fix that first, or pass `force: true`.",
+    isPossible ? "Fix that first, or pass `force: true`." : "Fix that first.",
   ];
   return parts.filter(Boolean).join(" ");
 }

@@ -2,11 +2,10 @@ import { type Cancel, type Channel, type Clock, type NodeId, TimeoutError } from
 import type { LeaderInspection } from "@coterie/log-engine";
 import type { MessageBody } from "../../consensus-protocol.ts";
 import type { LeaderMessage } from "../../core/replication-state.ts";
-import type { GreetingAnswer } from "../../gen/leader.ts";
+import type { Removed } from "../../gen/leader.ts";
 
-// A leader sends nothing to a member that it has removed. So it sends a notice once the removal is committed: a greeting answer
-// with the mark 0, which no folder has. The notice only changes what the node tells its callers and
-// its operator, because the node may be added again.
+// A leader sends nothing to a member that it has removed. So it sends a notice once the removal is committed. The notice
+// only changes what the node tells its callers and its operator, because the node may be added again.
 //
 // A node may miss the notice, so the leader also replies with one to any request of a node that is no member. A voter campaigns
 // without a leader. A node that never campaigns sends empty messages instead, which all cores ignore.
@@ -22,7 +21,7 @@ export interface RemovalNoticeParts {
 }
 
 /** These messages get no notice: they are notices themselves, or were sent just before the removal. */
-const responses = new Set(["greetingAnswer", "appendResponse", "heartbeatResponse"]);
+const responses = new Set(["removed", "appendResponse", "heartbeatResponse"]);
 
 /** Tells removed nodes about their removal, and explains this node's own removal. */
 export class RemovalNotice {
@@ -48,10 +47,9 @@ export class RemovalNotice {
     channel.receive = (receiver) =>
       receive((from, message) => {
         const kind = message.body?.$case ?? "";
-        const answer = kind === "greetingAnswer" ? (message.body!.value as GreetingAnswer) : undefined;
-        if (answer?.mark === 0) return this.#onNotice(from, answer);
+        if (kind === "removed") return this.#onNotice(from, message.body!.value as Removed);
         if (kind === "heartbeat" || kind === "appendRequest") this.#from = undefined;
-        else if (!responses.has(kind)) this.#reply(from);
+        else if (!responses.has(kind) && message.toMark === undefined) this.#reply(from);
         receiver(from, message);
       });
     return channel;
@@ -95,11 +93,11 @@ export class RemovalNotice {
 
   #notify(to: NodeId): void {
     const { term, members } = this.#parts.inspect();
-    const value: GreetingAnswer = { mark: 0, stranger: false, membersIndex: members.index };
-    this.#send(to, { term, body: { $case: "greetingAnswer", value } as never });
+    const value: Removed = { membersIndex: members.index };
+    this.#send(to, { term, body: { $case: "removed", value } as never });
   }
 
-  #onNotice(from: NodeId, { membersIndex = 0 }: GreetingAnswer): void {
+  #onNotice(from: NodeId, { membersIndex }: Removed): void {
     // A former leader may not know that this node was added.
     if (membersIndex >= this.#parts.inspect().members.index) this.#from = from;
   }

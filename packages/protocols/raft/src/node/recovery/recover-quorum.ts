@@ -4,14 +4,18 @@ import {
   Configuration,
   EntryKind,
   type JournalRecord,
+  Members,
   type Protocol,
   type RecoveredLog,
 } from "@coterie/log-engine";
-import { groupsFolder, inStoredGroup, type StoredGroup } from "@coterie/log-engine/internal";
+import { anyFolder, groupsFolder, inStoredGroup, type StoredGroup } from "@coterie/log-engine/internal";
 import { type Disk, openJournal } from "@coterie/storage";
-import { withRecovery } from "../../core/fingerprint.ts";
+import { withoutRecovery, withRecovery } from "../../core/fingerprint.ts";
+import { firstMembers } from "../../core/folders/charter.ts";
+import { plainFolder } from "../../core/folders/own-folder.ts";
 import { storedVoteIn } from "../../core/replication-state.ts";
 import { HardState } from "../../gen/leader.ts";
+import { folderOfBirth, groupIdIn } from "../../legacy/birth.ts";
 
 /** How to recover a group from one surviving node after its majority has failed for good. */
 export interface QuorumRecovery {
@@ -93,7 +97,7 @@ export async function recover(
       `${witness.id} is a witness: it has no commands. Leave it out, and add a new witness later.`,
     );
   const term = termFor(id, storedVoteIn(recovered).term, protocol.termStep);
-  if (acceptLoss) await append(forced(recovered, term, voters, members));
+  if (acceptLoss) await append(forced(recovered, term, id, voters, members));
   const ids = (some: readonly { readonly id: NodeId }[]): NodeId[] => some.map((member) => member.id);
   return {
     before: { voters: ids(members.voters), learners: ids(members.learners) },
@@ -118,15 +122,28 @@ function termFor(id: NodeId, term: number, step = 1): number {
 
 /** The entry that an elected leader of `term` would have appended: the new configuration, at the end of the log. */
 function forced(
-  { log, replaced, snapshot, state }: RecoveredLog,
+  { log, replaced, snapshot, state, configurations, configurationIndex }: RecoveredLog,
   term: number,
+  survivor: NodeId,
   voters: readonly NodeId[],
   before: Configuration,
 ): JournalRecord[] {
   const known = new Map(
     [...before.learners, ...before.outgoing, ...before.voters].map((member) => [member.id, member]),
   );
-  const members = voters.map((id) => ({ id, address: known.get(id)?.address ?? "" }));
+  const stored = HardState.decode(state ?? new Uint8Array());
+  // No configuration has listed a mark that equals this term.
+  const own = stored.folder ?? folderOfBirth(stored, { ...plainFolder, mark: term, isOriginal: false });
+  const latest = new Members(0, before);
+  const isFirst = configurations.length === 0 && configurationIndex === 0 && stored.charter !== undefined;
+  const listed = isFirst ? firstMembers(latest, stored.charter) : latest;
+  const markOf = (id: NodeId): number | undefined =>
+    id === survivor
+      ? own.mark
+      : listed.isVoter(id) && listed.markOf(id) !== 0
+        ? listed.markOf(id)
+        : anyFolder;
+  const members = voters.map((id) => ({ id, address: known.get(id)?.address ?? "", mark: markOf(id) }));
   const data = Configuration.encode({
     voters: members,
     outgoing: [],
@@ -135,9 +152,14 @@ function forced(
   }).finish();
   const { index, time } = log.last;
   const kind = EntryKind.CONFIGURATION;
-  // Mark this folder as confirmed, because the members that could know an earlier folder of this node have failed.
-  const { birth, groupId } = HardState.decode(state ?? new Uint8Array());
-  const hardState = HardState.encode({ term, vote: "", groupId, birth: birth && { ...birth, grown: true } });
+  const groupId =
+    (stored.folder ? undefined : groupIdIn(withoutRecovery(before.firstMembers))) ?? stored.groupId;
+  const charter =
+    stored.charter?.charter?.groupId === (groupId ?? stored.charter?.charter?.groupId)
+      ? stored.charter
+      : undefined;
+  const folder = { ...own, isCopy: false, isAdopted: false };
+  const hardState = HardState.encode({ term, vote: "", groupId, charter, folder });
   return [
     { record: { $case: "state", value: hardState.finish() } },
     ...(replaced ? [{ record: { $case: "installed" as const, value: { ...snapshot } } }] : []),

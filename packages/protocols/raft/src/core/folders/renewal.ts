@@ -1,0 +1,48 @@
+import type { NodeId } from "@coterie/host";
+import { appendConfiguration } from "../membership/membership-changes.ts";
+import type { ReplicationState } from "../replication-state.ts";
+import { folderOf, reachedByFolders } from "./counting.ts";
+
+// The leader gives a voter's new folder the vote of its id. That removes one voter and adds another, so it takes a joint
+// configuration. The same change lists the original folders of a configuration without marks.
+
+/** Whether a voter has answered from a folder whose mark the configuration lacks. */
+export function awaitsRenewal(s: ReplicationState, id: NodeId): boolean {
+  const mark = folderOf(s, id)?.mark;
+  return (
+    s.options.marksFolder && mark !== undefined && mark !== s.members.markOf(id) && s.members.isVoter(id)
+  );
+}
+
+/** Called at each drain of a leader. */
+export function renewMarks(s: ReplicationState): void {
+  const { members, commit } = s;
+  if (!members.voters.some((id) => awaitsRenewal(s, id))) return;
+  if (members.isJoint || members.index > commit || commit < s.termStart || s.handover !== null) return;
+  const others = members.voters.filter((id) => id !== s.id && awaitsRenewal(s, id));
+  const ready = others.filter((id) => isReady(s, id));
+  // The leader's own mark can wait for theirs.
+  if (ready.length === 0 && others.length > 0) return;
+  const { configuration } = members;
+  const voters = configuration.voters.map((voter) =>
+    voter.id === s.id || ready.includes(voter.id) ? { ...voter, mark: folderOf(s, voter.id)!.mark } : voter,
+  );
+  const { voters: outgoing, commitQuorum: outgoingCommitQuorum } = configuration;
+  appendConfiguration(s, {
+    ...configuration,
+    voters,
+    outgoing,
+    outgoingCommitQuorum,
+    renews: members.changedAt,
+  });
+}
+
+/**
+ * The folder must have caught up, and the listed folders must have answered since it came. Otherwise the change could not commit,
+ * and would block the group even if the former folder returned.
+ */
+function isReady(s: ReplicationState, id: NodeId): boolean {
+  const { match, since } = s.progress.get(id)!;
+  const roundOf = (voter: NodeId): number => (voter === s.id ? s.reads.round : s.progress.get(voter)!.round);
+  return match >= Math.max(s.members.index, since.commit) && reachedByFolders(s, roundOf) > since.round;
+}
