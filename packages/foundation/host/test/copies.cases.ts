@@ -122,7 +122,9 @@ test("without creation times, a folder counts as the original, and that is repor
     [true, false, false, true, false],
   );
   t.is(starts.at(-1).restoredAt, 0);
-  // The stamp of a later start remains if a backup is written over the folder.
-  await (await disk.open("host/stamp-6-closed", { create: true })).close();
-  t.true((await claimOn(disk)).moved);
+  // The stamp of a later run, or of a later close, remains if a backup is written over the folder.
+  for (const left of ["host/stamp-6-closed", "host/stamp-6-closed", "host/stamp-9"]) {
+    await (await disk.open(left, { create: true })).close();
+    t.true((await claimOn(disk)).moved, left);
+  }
 });
