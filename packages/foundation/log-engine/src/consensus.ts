@@ -39,6 +39,8 @@ export interface LeaderInspection {
   readonly folder: Folder;
   /** The id of the history that the log belongs to, once an entry is known to be committed. */
   readonly historyId: number | undefined;
+  /** The id in the charter that this folder holds. */
+  readonly charterId: number | undefined;
   /** As in `ConsensusStatus`, but empty instead of absent. */
   readonly lostDiskSeenBy: readonly NodeId[];
   readonly isRestoring?: boolean;

@@ -48,10 +48,13 @@ test("a witness says what it is, and lends nothing", (t) => {
   t.deepEqual(tell(cores, "a", "c", "borrow", { prevIndex: 0, prevTerm: 0 }), {});
 });
 
-test("a candidate that borrows the confirmation of a restored member counts no earlier promise", (t) => {
-  const { cores, term, hears } = candidate();
-  hears("b", "promise", { ...promise, lastIndex: 2 });
-  hears("b", "lend", { prevIndex: 0, prevTerm: 0, entries: [entry(1, 1), entry(2, 1)] });
-  t.is(cores.get("a").is.role, "candidate");
-  t.true(cores.get("a").is.term > term);
+test("a candidate takes no loan from another folder than the one that has promised", (t) => {
+  const cores = new RunningCores(["a", "b", "c"], { marksFolder: true }, PaxosCore).start();
+  cores.get("b").core.forgetLeader(cores.now);
+  tell(cores, "a", "b", "timeoutNow", {}, { term: cores.get("b").is.term });
+  const { term, log } = cores.get("b").is;
+  const loan = { prevIndex: 1, prevTerm: log.last.term, entries: [entry(2, log.last.term)] };
+  tell(cores, "c", "b", "promise", { granted: true, lastIndex: 2, lastTerm: log.last.term }, { term });
+  tell(cores, "c", "b", "lend", loan, { term, mark: 7 });
+  t.like(cores.get("b").is, { role: "candidate", log: { lastIndex: 1 } });
 });

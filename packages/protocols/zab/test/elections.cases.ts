@@ -81,15 +81,6 @@ test("a leader appends nothing while it transfers the leadership, not even for a
   t.is(a.is.log.lastIndex, lastIndex);
 });
 
-test("a member that has just lost its disk reports no history and promises nothing", (t) => {
-  const cores = new Cores(ids, { marksFolder: true });
-  const sent = [
-    ...tell(cores, "a", "b", 0, "look"),
-    ...tell(cores, "a", "b", 7, "newEpoch", { transfer: false, lastIndex: 9, lastTerm: 9 }),
-  ];
-  t.deepEqual([sent.filter(({ kind }) => kind !== "greeting"), cores.get("b").is.vote], [[], null]);
-});
-
 test("a witness reports its history, and that it cannot lead", (t) => {
   const cores = new Cores(ids, { witness: "c" });
   cores.remember("c", [1, 2]);

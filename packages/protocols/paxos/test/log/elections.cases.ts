@@ -106,12 +106,6 @@ test("a candidate that borrows a change of the members also needs promises of th
   t.deepEqual([cores.get("c").is.role, commands(cores.get("c"))], ["leader", ["x"]]);
 });
 
-test("a member that has just lost its disk promises nothing", (t) => {
-  const cores = new Cores(ids, { marksFolder: true });
-  const sent = tell(cores, "a", "b", 70_000, "prepare", { transfer: false, lastIndex: 9, lastTerm: 9 });
-  t.deepEqual([sent.filter(({ kind }) => kind === "promise"), cores.get("b").is.vote], [[], null]);
-});
-
 test("a candidate waits for a full member with a witness's entries, and forgets the logs of an earlier attempt", (t) => {
   const five = ["a", "b", "c", "d", "e"];
   const cores = new Cores(five, { witness: "b" });

@@ -139,6 +139,7 @@ export abstract class LeaderCore<
       isQuiet: s.quiescence.quiet,
       electionDeadline: s.electionDeadline,
       folder,
+      charterId: s.charter?.charter?.groupId,
       historyId: groupIdOf(s),
       isUnconfirmed: s.lostDiskSeenBy.length > 0 || isUnlisted(s),
       isRecovered: recoveredIn(members.configuration.firstMembers) > 0,
@@ -175,7 +176,6 @@ export abstract class LeaderCore<
   advance(now: number): void {
     const { s } = this;
     s.now = now;
-    if (now >= rollCallAt(s)) callRoll(s);
     if (now >= s.heartbeatDeadline) sendDueHeartbeats(s);
     if (now >= quietTransferAt(s)) transferToPreferred(s);
     if (now >= postponedCampaignAt(s)) this.campaign(now);
@@ -226,6 +226,8 @@ export abstract class LeaderCore<
     const { introduction } = message;
     const verdict = judgeDisagreement(s, { from, kind, there, isInUse: lastIndex > 0, introduction });
     if (kind === "refusal") s.disagreeing.set(from, s.now);
+    // Only a probe tells the other side that it belongs to this group too.
+    if (s.progress.get(from)?.state === "replicate") s.progress.get(from)!.becomeProbe();
     const refusal = asks || kind === "leader" ? report(s, false) : here && this.refusal(body, here);
     if (refusal) s.send(from, refusal);
     s.ask({ type: "disagreement", with: from, ...verdict });
@@ -498,6 +500,7 @@ export abstract class LeaderCore<
   drain(): readonly LogCoreEffect<LeaderMessage<Body>, LeaderEffect | Own>[] {
     const { s } = this;
     if (s.leader === null) advanceFounding(s);
+    if (s.now >= rollCallAt(s)) callRoll(s);
     if (s.role === "leader") advanceTransfer(s);
     if (s.role === "leader") renewMarks(s);
     watchOwnVote(s);

@@ -34,8 +34,10 @@ function isSucceededBy(
   { term, continuation: theirs }: Message,
 ): boolean {
   const { id, members, continuation: own } = s;
-  if (own === undefined || !own.voters.includes(id) || !members.lists(id, s.folder)) return false;
-  if (term < own.term || (isOnlyVoter(s) && members.changedAt === own.membersIndex)) return true;
+  if (own === undefined || !own.voters.includes(id)) return false;
+  if (term < own.term) return true;
+  if (!members.lists(id, s.folder)) return false;
+  if (isOnlyVoter(s) && members.changedAt === own.membersIndex) return true;
   // Other voters may have added that leader. But this member cannot have missed a later restore of its own folder.
   return s.log.last.term >= own.term && theirs?.restored.includes(id) === true && !members.isVoter(leader);
 }

@@ -31,16 +31,15 @@ test("a member stops at a second leader, a second vote, a falling term, or an ac
   for (const [message, fault] of faults) t.throws(() => fault(new RunningCores(abc).start()), { message });
 });
 
-test("a new member stops if a group with other first members holds commands, but not if that group is empty", (t) => {
-  for (const texts of [[], ["1"]]) {
-    const used = new RunningCores(abc, { marksFolder: true, firstMembers: "a, b, c" })
-      .start()
-      .put("a", ...texts);
+test("a new member stops if a group with other first members has entries, but not before", (t) => {
+  for (const hasBegun of [false, true]) {
+    const used = new RunningCores(abc, { marksFolder: true, firstMembers: "a, b, c" });
+    if (hasBegun) used.start();
     const fresh = new RunningCores(abc, { marksFolder: true, firstMembers: "a, b, d" });
     used.receive(fresh.network.find(({ from, to }) => from === "b" && to === "a"));
     fresh.receive(used.network.at(-1));
     t.like(used.effects("a", "disagreement"), [{ with: "b", stops: false }]);
-    t.like(fresh.effects("b", "disagreement"), [{ with: "a", stops: texts.length > 0 }]);
+    t.like(fresh.effects("b", "disagreement"), [{ with: "a", stops: hasBegun }]);
   }
 });
 

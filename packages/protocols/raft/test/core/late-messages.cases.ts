@@ -1,7 +1,7 @@
 // Messages that arrive in a state that lasts only for a moment, or that belong to an earlier term, disk or restore.
 import test from "ava";
 import { Proposals } from "../../src/core/proposals/pending-proposals.ts";
-import { RunningCores, voters } from "../support/running-cores.ts";
+import { voters } from "../support/running-cores.ts";
 import { append, configuration, entry, led, markOf, tell } from "../support/single-messages.ts";
 
 /** Begins a read. Returns a function that tells whether it is confirmed. */
@@ -18,7 +18,7 @@ test("no read is confirmed by a new disk, or by an answer to a round that had no
   const round = () => cores.get("a").core.s.reads.round;
   tell(cores, "b", "a", "heartbeatResponse", { round: 1_000 });
   const first = read(cores, "a");
-  tell(cores, "c", "a", "heartbeatResponse", { round: round() }, { newborn: true });
+  tell(cores, "c", "a", "heartbeatResponse", { round: round() }, { mark: 77 });
   t.false(first());
   // A late message of the lost disk.
   tell(cores, "c", "a", "heartbeatResponse", { round: 0 });
@@ -45,59 +45,30 @@ test("a follower answers the first rounds of a new leader, whatever rounds it ha
   });
 });
 
-test("a restored member commits by a heartbeat only what the same leader has compared with it", (t) => {
+test("a restored member commits nothing by a heartbeat that relies on its former folder", (t) => {
   const cores = led();
+  const acknowledgedBy = markOf(cores, "b");
+  tell(cores, "a", "b", "appendRequest", append([entry(2, 1)]));
   cores.restore("b", cores.backup("b"));
-  tell(cores, "a", "b", "appendRequest", append([entry(2, 1), entry(3, 1)]));
-  tell(cores, "a", "b", "heartbeat", { leaderCommit: 2, round: 50 });
-  tell(cores, "c", "b", "heartbeat", { leaderCommit: 3, round: 1 }, { term: 2 });
-  t.is(cores.get("b").is.commitIndex, 2);
+  tell(cores, "c", "b", "heartbeat", { leaderCommit: 2, acknowledgedBy, round: 1 }, { term: 2 });
+  t.is(cores.get("b").is.commitIndex, 0);
 });
 
 test("a member whose log has another entry where the leader has committed knows that its disk went back", (t) => {
   for (const commitTerm of [1, 2]) {
     const cores = led();
     tell(cores, "a", "b", "appendRequest", append([entry(2, 1)]));
-    tell(cores, "c", "b", "heartbeat", { leaderCommit: 2, commitTerm, round: 1 }, { term: 2 });
+    const acknowledgedBy = markOf(cores, "b");
+    tell(
+      cores,
+      "c",
+      "b",
+      "heartbeat",
+      { leaderCommit: 2, commitTerm, acknowledgedBy, round: 1 },
+      { term: 2 },
+    );
     t.like(cores.get("b").is, { isRestoring: commitTerm === 2, commitIndex: commitTerm === 2 ? 1 : 2 });
   }
-});
-
-test("a restored member is confirmed neither for an earlier restore, nor by a few answers without a report", (t) => {
-  const cores = led();
-  cores.restore("b", cores.backup("b"));
-  const { at: restored } = cores.get("b").core.s.identity.copies.restored;
-  const answer = (more) =>
-    tell(cores, "a", "b", "greetingAnswer", { mark: markOf(cores, "b"), stranger: false, ...more });
-  answer({ restored: restored - 1, caughtUp: true });
-  answer({ restored, caughtUp: true, stranger: true });
-  for (let i = 0; i < 18; i++) answer(i % 9 === 8 ? { restored } : {});
-  t.true(cores.get("b").is.isRestoring);
-  answer({ restored, caughtUp: true });
-  t.false(cores.get("b").is.isRestoring);
-});
-
-test("a report names only durable entries, and a leader that hands over appends nothing for it", (t) => {
-  const cores = led();
-  const greeting = { mark: markOf(cores, "b"), restored: 9 };
-  cores.instantDisk = false;
-  tell(cores, "a", "c", "appendRequest", append([entry(2, 1)]));
-  t.like(tell(cores, "b", "c", "greeting", greeting, { newborn: true }), {
-    greetingAnswer: { lastIndex: 1 },
-  });
-  cores.get("a").core.transferLeadership("c", cores.now);
-  tell(cores, "b", "a", "greeting", greeting, { newborn: true });
-  t.is(cores.get("a").is.log.lastIndex, 1);
-});
-
-test("the new disk of a voter is accepted only once the change that makes it a learner is applied", (t) => {
-  const cores = led();
-  const isStranger = () =>
-    tell(cores, "c", "b", "greeting", { mark: 77 }, { newborn: true }).greetingAnswer.stranger;
-  tell(cores, "a", "b", "appendRequest", append([configuration(2, "ab", "c")]));
-  t.true(isStranger());
-  tell(cores, "a", "b", "appendRequest", append([configuration(2, "ab", "c")], 2));
-  t.false(isStranger());
 });
 
 test("a late snapshot acknowledges nothing after it, and later entries wait until a snapshot is restored", (t) => {
@@ -169,38 +140,6 @@ test("a follower of a quiet group learns of the commit that its read waits for, 
   cores.drop((envelope) => isAppend(envelope) && envelope.message.body.value.entries.length === 0);
   cores.settle();
   t.is(cores.get("b").is.commitIndex, 2);
-});
-
-test("a restored member that compares logs enters a term after those that the others have reported", (t) => {
-  const cores = new RunningCores(["a", "b"], { marksFolder: true }).start();
-  cores.restore("b", cores.backup("b"));
-  const { at: restored } = cores.get("b").core.s.identity.copies.restored;
-  const report = { mark: markOf(cores, "b"), stranger: false, restored, lastIndex: 1, lastTerm: 1 };
-  tell(cores, "a", "b", "greetingAnswer", report, { term: 7 });
-  t.like(cores.get("b").is, { term: 8, isRestoring: false });
-});
-
-test("a member that was restored to its first term honors the lease of a leader that it has forgotten", (t) => {
-  const cores = new RunningCores(["a", "b", "c"], { marksFolder: true }).run(50);
-  const backup = cores.backup("b");
-  cores.start().restore("b", backup);
-  const request = { preVote: false, transfer: false, lastLogIndex: 1, lastLogTerm: 1 };
-  tell(cores, "c", "b", "voteRequest", request, { term: 2 });
-  t.is(cores.get("b").is.term, 0);
-});
-
-test("a restored member tells its leader at once that it is confirmed", (t) => {
-  const cores = led();
-  cores.restore("b", cores.backup("b"));
-  const { at: restored } = cores.get("b").core.s.identity.copies.restored;
-  tell(cores, "a", "b", "heartbeat", { leaderCommit: 1, round: 50 });
-  tell(cores, "a", "b", "greetingAnswer", {
-    mark: markOf(cores, "b"),
-    stranger: false,
-    restored,
-    caughtUp: true,
-  });
-  t.like(cores.network, [{ to: "a", message: { newborn: undefined, body: { $case: "heartbeatResponse" } } }]);
 });
 
 test("a vote does not carry over to the later term of an entry that was stored without that term", (t) => {

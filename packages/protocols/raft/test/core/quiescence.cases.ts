@@ -153,12 +153,12 @@ test("a confirmation from before the last write does not let a leader rest", (t)
   t.false(cores.put("a", "1").run(1_000).leader.is.isQuiet);
 });
 
-test("a late response from a follower's unconfirmed folder wakes the leader, which then learns the follower's log again", (t) => {
+test("a late response from another folder of a follower wakes the leader, which then learns the follower's log again", (t) => {
   const cores = resting();
   const last = cores.sent.findLast(({ from }) => from === "c");
   t.true(last.message.body.value.resting);
   cores.filter = (e) => (e.message.body.$case === "appendRequest" ? undefined : e);
-  cores.receive({ ...last, message: { ...last.message, newborn: true } });
+  for (const mark of [1, 2]) cores.receive({ ...last, message: { ...last.message, mark, isOriginal: true } });
   t.false(cores.run(50).leader.is.isQuiet);
   cores.filter = (e) => e;
   t.deepEqual([quiet(cores.run(1_000)), cores.leader.core.lag("c")], [abc, 0]);

@@ -18,12 +18,24 @@ test("a leader tells voters that answer from silent ones and from those that nev
   cores.run(300);
   t.deepEqual([core.lag("b"), core.lag("c")], [0, Number.POSITIVE_INFINITY]);
   const all = [...abc, "d", "e"];
-  t.deepEqual(reach(all), { isEnough: false, answer: ["a", "b"], silent: ["c"], never: ["d", "e"] });
+  t.deepEqual(reach(all), {
+    isEnough: false,
+    isPossible: true,
+    answer: ["a", "b"],
+    silent: ["c"],
+    never: ["d", "e"],
+  });
   cores.get("b").core.probe(all, cores.now);
   t.deepEqual(cores.get("b").core.drain(), [], "only a leader probes");
   core.probe(all, cores.now);
   cores.run(50);
-  t.deepEqual(reach(all), { isEnough: true, answer: ["a", "b", "d"], silent: ["c"], never: ["e"] });
+  t.deepEqual(reach(all), {
+    isEnough: true,
+    isPossible: true,
+    answer: ["a", "b", "d"],
+    silent: ["c"],
+    never: ["e"],
+  });
   t.false(reach(all, 2).isEnough, "an election then needs four votes");
   cores.now += 999;
   t.deepEqual(reach(["a", "d"]).silent, []);

@@ -7,39 +7,48 @@ const [same, other] = ["a, b, c", "b, x"];
 
 /** a judges a message from b. Its group began with a, b and c. */
 const rows = [
-  // The message, the sender's founders, what differs from a confirmed voter of three, and the verdict.
-  ["request", other, {}, "goes on"],
-  ["request", same, { voting: "a" }, "goes on"],
-  ["leader", other, {}, "stops"],
-  ["leader", same, {}, "goes on"],
-  ["leader", undefined, {}, "goes on"],
-  ["leader", same, { voting: "a" }, "stops"],
-  ["other", other, {}, "stops"],
-  ["other", same, { voting: "a" }, "goes on"],
-  ["refusal", other, {}, "counts"],
-  ["refusal", other, { refusedBy: "b" }, "counts"],
-  ["refusal", other, { refusedBy: "c" }, "counts and stops"],
-  ["refusal", other, { isInUse: true }, "counts"],
-  ["refusal", other, { isNew: true }, "counts"],
-  ["refusal", other, { isInUse: true, isNew: true }, "counts and stops"],
-  ["refusal", same, { isInUse: true, isNew: true }, "counts"],
-  ["refusal", same, { refusedBy: "c" }, "counts and stops"],
-  ["refusal", same, { voting: "bc", refusedBy: "c" }, "goes on"],
+  // The message, what differs from a listed voter of three without a leader, and whether it stops.
+  ["other", { toVoter: true }, false],
+  ["leader", {}, false],
+  ["leader", { added: true }, false],
+  ["leader", { added: true, voting: "bc" }, true],
+  ["leader", { toVoter: true }, true],
+  ["leader", { toVoter: true, leader: "c" }, false],
+  ["leader", { toVoter: true, leader: "a", voting: "a" }, true],
+  ["leader", { added: true, leader: "a", voting: "a" }, false],
+  ["refusal", {}, false],
+  ["refusal", { refusedBy: "b" }, false],
+  ["refusal", { refusedBy: "c" }, true],
+  ["refusal", { refusedBy: "c", leader: "a" }, false],
+  ["refusal", { isInUse: true }, false],
+  ["refusal", { lastIndex: 0 }, false],
+  ["refusal", { isInUse: true, lastIndex: 0 }, true],
+  ["refusal", { isInUse: true, lastIndex: 0, voting: "ac" }, false],
 ];
 
-test("a member stops for another group only if that has a leader or data, or if it cannot be elected", (t) => {
+test("a member stops for another group only if it belongs there too and has no leader, or cannot be elected", (t) => {
   for (const row of rows) {
-    const [kind, there, { voting = "abc", refusedBy = "", isInUse = false, isNew = false }, expected] = row;
+    const [kind, facts, stops] = row;
+    const {
+      voting = "abc",
+      refusedBy = "",
+      isInUse = false,
+      lastIndex = 1,
+      leader = null,
+      ...introduction
+    } = facts;
     const members = new Members(0, {
       voters: voters(...voting),
       outgoing: [],
       learners: [],
       firstMembers: same,
     });
-    const member = { id: "a", members, disagreeing: new Set(refusedBy), identity: { isConfirmed: !isNew } };
-    const { counts, stops, ...founders } = judgeDisagreement(member, { from: "b", kind, there, isInUse });
-    const verdict = [counts && "counts", stops && "stops"].filter(Boolean).join(" and ") || "goes on";
-    t.deepEqual([verdict, founders], [expected, { here: same, there: there ?? same }], JSON.stringify(row));
-    t.is(member.disagreeing.size, refusedBy.length);
+    const disagreeing = new Map([...refusedBy].map((id) => [id, 0]));
+    const member = { id: "a", members, disagreeing, leader, log: { lastIndex } };
+    t.deepEqual(
+      judgeDisagreement(member, { from: "b", kind, there: other, isInUse, introduction }),
+      { here: same, there: other, stops },
+      JSON.stringify(row),
+    );
   }
 });

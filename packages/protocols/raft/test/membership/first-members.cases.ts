@@ -84,7 +84,7 @@ test("a leader sends the first members only until it knows where the logs agree"
   t.deepEqual(told.slice(2), [undefined, undefined]);
 });
 
-test("a member stops if a leader with other first members reaches it, by a heartbeat or by a request", (t) => {
+test("a member stops if a leader with other first members lists it as a voter, by a heartbeat or by a request", (t) => {
   const value = { leaderCommit: 0, round: 1, firstMembers: there };
   const request = { prevLogIndex: 0, prevLogTerm: 0, entries: [] };
   for (const said of [
@@ -92,9 +92,15 @@ test("a member stops if a leader with other first members reaches it, by a heart
     { $case: "appendRequest", value: { ...value, ...request } },
   ] as const) {
     const cores = new Cores(["a", "b", "c"], { firstMembers: here });
-    cores.receive({ from: "b", to: "a", message: { term: 5, body: said } });
+    cores.receive({
+      from: "b",
+      to: "a",
+      message: { term: 5, body: said, introduction: { added: false, toVoter: true } },
+    });
     t.like(disagreements(cores, "a")[0], { with: "b", here, there, stops: true });
     t.is(cores.get("a").is.term, 0);
-    t.is(cores.network.length, 0);
+    t.like(cores.network, [
+      { to: "b", message: { body: { $case: "rollCall", value: { firstMembers: here } } } },
+    ]);
   }
 });

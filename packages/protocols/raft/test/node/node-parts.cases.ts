@@ -40,7 +40,7 @@ function leader(voters = named("abc")) {
   };
   const core = {
     ...{ inspection, probe() {}, lag: () => state.lag, follower: () => ({}) },
-    reach: (checked) => ({ ...Object.assign(state, { checked }), answer: [], silent: [] }),
+    reach: (checked) => ({ ...Object.assign(state, { checked }), isPossible: true, answer: [], silent: [] }),
     changeMembers(wanted) {
       if (inspection.role !== "leader") return "not-leader";
       if (wanted.expect !== undefined && wanted.expect !== inspection.members.index) return "changed";
@@ -378,8 +378,8 @@ test("only a leader reports a committed removal, and only a current report count
     t.is(hear("x", "voteRequest"), "received");
   }
   for (const kind of ["heartbeat", "appendRequest"]) {
-    t.deepEqual([hear("b", "greetingAnswer", { mark: 0, membersIndex: 3 }), notice.text], ["", undefined]);
-    hear("b", "greetingAnswer", { mark: 0, membersIndex: 4 });
+    t.deepEqual([hear("b", "removed", { membersIndex: 3 }), notice.text], ["", undefined]);
+    hear("b", "removed", { membersIndex: 4 });
     t.regex(notice.text, /the leader b reports/);
     t.deepEqual([hear("c", kind), notice.text], ["received", undefined]);
   }
@@ -387,7 +387,7 @@ test("only a leader reports a committed removal, and only a current report count
 
 test("the notice explains only timeouts, and keeps what they say about the command", (t) => {
   const notice = new RemovalNotice({ group: "g", inspect: () => leader().inspection });
-  overheard(notice)("b", "greetingAnswer", { mark: 0, membersIndex: 4 });
+  overheard(notice)("b", "removed", { membersIndex: 4 });
   const explained = (error) => t.throws(() => notice.explain(error), { is: error }).message;
   t.regex(explained(new errors.TimeoutError("A write", 1, null, true)), /removed.*may still be committed/);
   t.regex(explained(new errors.TimeoutError("A read", 1, null, false)), /removed.*has timed out\.$/);

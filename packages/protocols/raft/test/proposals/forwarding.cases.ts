@@ -156,11 +156,11 @@ function leaderOfForwarder() {
   for (const id of ["a", "b", "c"]) cores.remember(id, [1]);
   cores.settle();
   const a = cores.elect("a");
-  const tell = ($case, value, newborn) =>
-    cores.receive({ from: "b", to: "a", message: { term: a.is.term, newborn, body: { $case, value } } });
-  const forward = (sender, sequence, newborn) => {
+  const tell = ($case, value, mark) =>
+    cores.receive({ from: "b", to: "a", message: { term: a.is.term, mark, body: { $case, value } } });
+  const forward = (sender, sequence, mark) => {
     const before = a.is.log.lastIndex;
-    tell("proposeRequest", { ...sender, sequence, proposals: [{ id: 1, data: Uint8Array.of(1) }] }, newborn);
+    tell("proposeRequest", { ...sender, sequence, proposals: [{ id: 1, data: Uint8Array.of(1) }] }, mark);
     return a.is.log.lastIndex > before;
   };
   return { cores, tell, forward };

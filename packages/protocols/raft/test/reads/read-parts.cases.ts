@@ -133,7 +133,7 @@ test("a member does not serve a read without a leader if another log is longer, 
   t.deepEqual(ready(longer.run(400), "b"), []);
   const cores = new RunningCores(abc, { marksFolder: true }).start();
   cores.replaceDisk("c");
-  cores.run(300).down.add("a");
+  cores.run(100).down.add("a");
   for (const id of ["b", "c"]) read(cores, id);
   t.deepEqual([ready(cores.run(600), "b"), ready(cores, "c")], [[], []]);
 });

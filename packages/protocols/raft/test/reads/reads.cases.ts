@@ -154,7 +154,7 @@ test("a follower's offer confirms no other read, and renews no lease", (t) => {
 
 for (const [sender, change] of [
   ["a repeated request", (message) => delete message.body.value.survey],
-  ["an unconfirmed member", (message) => Object.assign(message, { newborn: true })],
+  ["an unlisted folder", (message) => Object.assign(message, { mark: 77 })],
 ])
   test(`the read of ${sender} waits for a round`, (t) => {
     const cores = new Cores(["a", "b", "c"]);

@@ -4,8 +4,7 @@ import { inStoredGroup, SharedJournal } from "@coterie/log-engine/internal";
 import { memoryDisk, openJournal } from "@coterie/storage";
 import test from "ava";
 import { withoutRecovery, withRecovery } from "../../src/core/fingerprint.ts";
-import { isFromBeforeRecovery } from "../../src/core/lost-disks/recovered-group.ts";
-import { storedVoteIn } from "../../src/core/replication-state.ts";
+import { isFromBeforeRecovery } from "../../src/core/membership/recovered-group.ts";
 import * as errors from "../../src/errors.ts";
 import { HardState } from "../../src/gen/leader.ts";
 import { recoverGroups, recoverQuorum } from "../../src/leader.ts";
@@ -17,7 +16,7 @@ const members = (voters, outgoing = "", learners = "", more = {}) => ({
   ...{ firstMembers: "a, b, c", ...more },
 });
 const withWitness = (ids) => named(ids, (id) => id === "w" && { witness: true });
-const birth = { mark: 5, grown: false, introduced: true, met: [{ id: "b", mark: 6 }] };
+const birth = { mark: 5, grown: true };
 
 /** A log that began with a, b and c, and whose only entry, of term 3, has this configuration. */
 function recordsOf(group, configuration, term) {
@@ -75,14 +74,12 @@ test("a recovery keeps the addresses, the log's time and the marks, and drops th
     t.like(report, { before: { voters, learners }, last: { index: 1, term: 3 }, committed: 0 });
     const { recovered, members: after } = await inStoredGroup(disk, protocol, "g", openJournal, (all) => all);
     const expected = members("ab", "", "", { firstMembers: `a, b, c; recovered in term ${term}` });
-    expected.voters.push({ id: "x", address: "" });
+    expected.voters.push({ id: "x", address: "", mark: -1 });
+    expected.voters[0].mark = 5;
+    if (before.learners.length > 0) expected.voters[1].mark = -1;
     t.deepEqual(after, Configuration.decode(Configuration.encode(expected).finish()));
     t.like(recovered.log.last, { index: 2, term, time: 77 });
-    t.like(storedVoteIn(recovered), {
-      term,
-      vote: null,
-      born: { mark: 5, isGrown: true, met: new Map([["b", 6]]) },
-    });
+    t.like(HardState.decode(recovered.state), { term, vote: "", folder: { mark: 5, isOriginal: true } });
   }
 });
 
@@ -192,8 +189,6 @@ test("after a recovery, a message is ignored if its sender's log lacks the last 
     [once, "b", "voteRequest", twice, 2_001, "heard"],
     [twice, "b", "voteRequest", once, 9_000, "ignored"],
     [twice, "x", "voteRequest", first, 9_000, "reported"],
-    [twice, "x", "greeting", first, 1, "heard"],
-    [twice, "x", "greetingAnswer", undefined, 1, "heard"],
     [twice, "x", "heartbeat", undefined, 1_999, "reported"],
     [twice, "x", "heartbeat", undefined, 2_000, "heard"],
     [twice, "x", "proposeRequest", undefined, 0, "heard"],

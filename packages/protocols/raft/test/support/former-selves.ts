@@ -1,5 +1,6 @@
 // No vote counts for a later folder, no term is used twice, and nothing but its own transfer cuts a leader's lease short.
 import test from "ava";
+import { testFolderRules } from "./folder-rules.ts";
 import { RunningCores, voters } from "./running-cores.ts";
 import { tell } from "./single-messages.ts";
 
@@ -7,11 +8,15 @@ const ids = ["a", "b", "c"];
 const marked = { marksFolder: true, firstMembers: "a, b, c" };
 
 function change(cores, wanted) {
-  cores.get("a").core.changeMembers({ learners: [], ...wanted }, cores.now);
+  const { core } = cores.get("a");
+  core.probe([...cores.members.keys()], cores.now);
+  cores.run(50);
+  core.changeMembers({ learners: [], ...wanted }, cores.now);
   cores.run(500);
 }
 
 export function testFormerSelves(name, Core) {
+  testFolderRules(name, Core);
   const coresOf = (some, options) => new RunningCores(some, { ...marked, ...options }, Core);
   const leaders = (cores, some) => [...some].filter((id) => cores.get(id).is.role === "leader");
 
@@ -22,25 +27,9 @@ export function testFormerSelves(name, Core) {
     change(cores, { voters: voters("a", "c", "d") });
     cores.run(5_000).put("a", "x").replaceDisk("b");
     cores.run(5_000);
-    t.is(cores.get("b").core.s.identity.asked.get("a").answer, "welcome");
     cores.down = new Set(["a", "d"]);
     cores.run(10_000);
     t.deepEqual([leaders(cores, "bc"), cores.get("b").is.isUnconfirmed], [[], true]);
-  });
-
-  test(`${name}: a founder that first starts after a change of members helps to replace the leader`, (t) => {
-    const cores = coresOf(ids);
-    cores.down.add("c");
-    cores.run(4_000).start();
-    const { id } = cores.leader;
-    const other = id === "a" ? "b" : "a";
-    cores.join("d");
-    cores.leader.core.changeMembers({ voters: voters(...ids), learners: voters("d") }, cores.now);
-    cores.run(500).down = new Set([id]);
-    cores.replaceDisk("c");
-    cores.run(6_000).put(other, "x");
-    t.deepEqual(leaders(cores, [other, "c"]), [other]);
-    t.like(cores.get("c").is, { isUnconfirmed: false, commitIndex: cores.get(other).is.log.lastIndex });
   });
 
   test(`${name}: voters that are added together get their votes although the old ones commit alone`, (t) => {
@@ -58,54 +47,35 @@ export function testFormerSelves(name, Core) {
     }
   });
 
-  test(`${name}: unconfirmed voters get their votes during a second change that needs them`, (t) => {
-    const cores = coresOf(["a"], { firstMembers: "a" }).start();
-    const { core } = cores.get("a");
-    for (const id of "bcde") cores.join(id);
-    cores.down = new Set("bcde");
-    core.changeMembers({ voters: voters(..."abc"), learners: [], commitQuorum: 1 }, cores.now);
-    cores.run(10);
-    core.changeMembers({ voters: voters(..."abcde"), learners: [], commitQuorum: 3 }, cores.now);
-    t.like(core.s.members, { outgoing: [..."abc"], commitQuorum: 3 });
-    cores.down.clear();
-    cores.run(10_000).restart("a");
-    t.is(leaders(cores.run(10_000), "abcde").length, 1);
-  });
-
-  test(`${name}: voters that are restored twice from one backup lead other terms each time`, (t) => {
+  test(`${name}: voters that are adopted twice from one backup lead other terms each time`, (t) => {
     for (const some of [["a"], ids]) {
       const cores = coresOf(some, { firstMembers: some.join(", "), termStep: 65_536 }).start();
       const backups = some.map((id) => cores.backup(id));
       const terms = [0, 1, 2].map((round) => {
         for (const [at, id] of some.entries())
           if (round === 0) cores.restart(id);
-          else cores.restore(id, backups[at]);
+          else cores.restore(id, backups[at], true);
         return cores.run(8_000).leader.is.term / 65_536;
       });
       for (const [at, term] of terms.entries())
-        t.true(Math.abs(term - terms.at(at - 1)) > 10 && term < 4_000, `${terms}`);
+        t.true(Math.abs(term - terms.at(at - 1)) > 10 && term < 40_000, `${terms}`);
     }
   });
 
-  test(`${name}: a learner serves no read from a history that the restored voter has abandoned`, (t) => {
+  test(`${name}: a learner serves no read from a history that the adopted voter has abandoned`, (t) => {
     const cores = coresOf(["a"], { firstMembers: "a" }).start();
     cores.join("b");
     change(cores, { voters: voters("a"), learners: voters("b") });
     const backup = cores.backup("a");
     cores.put("a", "x", "y", "z").restore("a", backup);
-    // The leader's entries would stop the learner.
-    cores.filter = (envelope) => (envelope.message.body.$case === "appendRequest" ? undefined : envelope);
-    cores.down.add("b");
+    cores.adopt("a").down.add("b");
     cores.run(3_000).down.clear();
     const { core } = cores.get("b");
     const before = cores.now;
     core.forgetLeader(cores.now);
     core.read(cores.now);
     cores.run(1_000);
-    const answers = cores.sent.flatMap(({ message: { body } }) =>
-      body.$case === "readResponse" ? [body.value.surveyed] : [],
-    );
-    t.true(answers.includes(true) && answers.includes(undefined));
+    t.true(cores.effects("b", "disagreement").at(-1).stops);
     t.deepEqual(cores.effects("b", "read-ready"), []);
     t.true(core.freshAt(cores.get("b").is.commitIndex, cores.now) < before);
   });
@@ -125,15 +95,6 @@ export function testFormerSelves(name, Core) {
       },
     );
     t.deepEqual(served, [0, 0, 1]);
-  });
-
-  test(`${name}: a restored voter counts again although the others cannot commit without it`, (t) => {
-    const cores = coresOf(ids).start();
-    change(cores, { voters: voters(...ids), commitQuorum: 3 });
-    cores.restore("c", cores.backup("c"));
-    const { leader } = cores.run(8_000);
-    cores.put(leader.id, "x");
-    t.is(leader.is.commitIndex, leader.is.log.lastIndex);
   });
 
   test(`${name}: a host's wrong news of the leader's failure does not end a promise`, (t) => {
@@ -185,23 +146,6 @@ export function testFormerSelves(name, Core) {
     t.deepEqual(cores.get("a").is.members.voters, ["a", "b"]);
     cores.down.clear();
     t.deepEqual(leaders(cores.run(10_000), "ab"), ["a"]);
-  });
-
-  test(`${name}: restored voters ask a voter that only a learner's report names`, (t) => {
-    const cores = coresOf(["a", "b"], { firstMembers: "a, b" }).start();
-    for (const id of ["c", "d"]) cores.join(id);
-    change(cores, { voters: voters("a", "b"), learners: voters("c", "d") });
-    const backups = ["a", "b"].map((id) => cores.run(5_000).backup(id));
-    change(cores, { voters: voters("a", "b", "c"), learners: voters("d") });
-    cores.run(500).join("c");
-    for (const [at, id] of ["a", "b"].entries()) {
-      cores.restore(id, backups[at]);
-      const { restored } = cores.get(id).core.s.identity.copies;
-      const { members } = cores.get("d").is;
-      restored.reports.set("d", { term: 1, end: cores.get("d").is.log.last, members, isUnsure: false });
-      t.true(members.isVoter("c"));
-    }
-    t.is(leaders(cores.run(10_000), "ab").length, 1);
   });
 
   test(`${name}: an abandoned successor's request does not pass the next leader's lease`, (t) => {

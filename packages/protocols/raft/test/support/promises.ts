@@ -81,10 +81,12 @@ export function testPromises(
       ]);
       t.is(a.is.term, term);
       t.deepEqual(
-        tell(others, "a", "b", 1, "heartbeat", { leaderCommit: 0, round: 1, firstMembers: here }),
-        [],
+        tell(others, "a", "b", 1, "heartbeat", { leaderCommit: 0, round: 1, firstMembers: here }).map(
+          ({ kind }) => kind,
+        ),
+        ["rollCall"],
       );
-      t.like(others.get("b").own.at(-1), { type: "disagreement", stops: true });
+      t.like(others.get("b").own.at(-1), { type: "disagreement", stops: false });
     }
   });
 

@@ -15,8 +15,8 @@ export class RunningCores extends Cores {
     const disks = {};
     super(
       (given, random, ...rest) => {
-        const { number = 0, restoredAt } = disks[given.id] ?? {};
-        return new Core({ ...given, restoredAt }, random.fork(`disk ${number}`), ...rest);
+        const { number = 0, ...disk } = disks[given.id] ?? {};
+        return new Core({ ...given, ...disk }, random.fork(`disk ${number}`), ...rest);
       },
       ids,
       options,
@@ -41,7 +41,7 @@ export class RunningCores extends Cores {
     return this;
   }
 
-  /** Lets the members introduce themselves, and makes `id` the leader. */
+  /** Lets the members found their group, and makes `id` the leader. */
   start(id = "a") {
     this.run(50).get(id).core.campaign(this.now);
     return this.run(200);
@@ -56,11 +56,16 @@ export class RunningCores extends Cores {
     return [...this.get(id).journal];
   }
 
-  restore(id, backup) {
+  restore(id, backup, isAdopted = false) {
     const member = this.get(id);
     member.journal.splice(0, Number.POSITIVE_INFINITY, ...backup);
-    this.#disks[id] = { ...this.#disks[id], restoredAt: member.epoch + 1 };
+    this.#disks[id] = { ...this.#disks[id], restoredAt: member.epoch + 1, isAdopted };
     this.restart(id);
+  }
+
+  adopt(...ids) {
+    for (const id of ids) this.restore(id, this.backup(id), true);
+    return this;
   }
 
   /** A disk snapshot takes the count of starts back, and the node does not notice. The new process has its own randomness. */
@@ -70,13 +75,18 @@ export class RunningCores extends Cores {
     this.restart(id);
   }
 
-  replaceDisk(id) {
-    this.#disks[id] = { number: (this.#disks[id]?.number ?? 0) + 1 };
+  /** `options` are for the cores on this disk. */
+  replaceDisk(id, options = {}) {
+    this.#disks[id] = { number: (this.#disks[id]?.number ?? 0) + 1, ...options };
     this.join(id);
   }
 
   effects(id, type) {
     return this.get(id).own.filter((effect) => effect.type === type);
+  }
+
+  notices(id) {
+    return this.effects(id, "notice").map(({ what }) => what);
   }
 
   count(kind) {

@@ -9,7 +9,8 @@ export const led = (options = {}) =>
 /** Gives a member one message, and returns the messages that it sends, by kind. */
 export function tell(cores, from, to, $case, value, more = {}) {
   cores.drop();
-  cores.receive({ from, to, message: { term: 1, body: { $case, value }, ...more } });
+  const mark = cores.members.get(from)?.is.folder.mark || undefined;
+  cores.receive({ from, to, message: { term: 1, mark, body: { $case, value }, ...more } });
   return Object.fromEntries(cores.network.map(({ message: { body } }) => [body.$case, body.value]));
 }
 
@@ -27,4 +28,4 @@ export const append = (entries, leaderCommit = 1) => ({
   leaderCommit,
   round: 0,
 });
-export const markOf = (cores, id) => cores.get(id).core.s.identity.mark;
+export const markOf = (cores, id) => cores.get(id).is.folder.mark;

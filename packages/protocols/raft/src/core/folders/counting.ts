@@ -40,8 +40,8 @@ export function reachedByFolders(s: ReplicationState, reached: (voter: NodeId) =
 }
 
 /** Decides an election. The vote of an unlisted folder counts as a refusal. */
-export function countVotes(s: ReplicationState, votes: ReadonlyMap<NodeId, boolean> = s.votes): Tally {
-  const { members } = s;
+export function countVotes(s: ReplicationState): Tally {
+  const { members, votes } = s;
   const counted = (isOutgoing: boolean): Map<NodeId, boolean> =>
     new Map([...votes].map(([id, isFor]) => [id, isFor && members.counts(id, folderOf(s, id), isOutgoing)]));
   return tally(members, counted(false), counted(true));

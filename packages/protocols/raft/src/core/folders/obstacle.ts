@@ -1,10 +1,10 @@
 import type { NodeId } from "@coterie/host";
-import { votersExcept } from "@coterie/log-engine";
+import { reachedByQuorum, tally, votersExcept } from "@coterie/log-engine";
 import { Standing } from "../../gen/leader.ts";
 import type { ReplicationState } from "../replication-state.ts";
 import { adoptsItself, objectionOf, ownAdoption } from "./adoption.ts";
 import { promisedCharter } from "./charter.ts";
-import { countVotes, isUncounted } from "./counting.ts";
+import { isUncounted } from "./counting.ts";
 import { unpromised } from "./founding.ts";
 import { isUnlisted } from "./own-folder.ts";
 
@@ -84,8 +84,9 @@ function election(s: ReplicationState, others: NodeId[], withData: readonly Node
   if (unlisted.length === 0) return undefined;
   const why = `The folder of ${names(unlisted)} is new or a copy, and has no vote until a leader gives it back.`;
   const refusals = new Map(unlisted.map((id) => [id, false]));
-  if (countVotes(s, refusals) === "lost")
-    return `${why} The other voters are too few to elect one. Put the original folders back. Or accept the loss of what all folders lack: ${adopt}. Or use ${recover}.`;
+  const canCommit = reachedByQuorum(s.members, (id) => Number(!refusals.has(id))) > 0;
+  if (!canCommit || tally(s.members, refusals) === "lost")
+    return `${why} The other voters are too few for that. Put the original folders back. Or accept the loss of what all folders lack: ${adopt}. Or use ${recover}.`;
   const listed = voters.filter((id) => !unlisted.includes(id));
   const silent = listed.filter((id) => id !== s.id && !s.heard.has(id) && !withData.includes(id));
   return `${why} ${names(listed)} must elect that leader${silent.length > 0 ? `, but there is no answer from ${names(silent)}` : ""}. Start them. If their folders are lost too, use ${recover}.`;

@@ -121,12 +121,17 @@ export class Membership {
     for (const { id } of [...wanted.voters, ...wanted.learners])
       if (addresses[id] && id !== self) connect(id, addresses[id]);
     const deadline = this.#deadline(wait);
-    await this.#demandReach(wanted, wait);
+    if (!wait.force || !this.#reach(wanted).isPossible) await this.#demandReach(wanted, wait);
     // The caller cannot foresee the leader's own changes, so they delay this one instead of refusing it.
     while (this.#isRenewing && clock.now() < deadline) await this.#pause(wait.signal);
     const result = core.changeMembers(wanted, clock.now());
     if (typeof result === "number" && !wait.force) this.#warnOfLateVoters();
     return this.#committed(result, this.#until(deadline, wait));
+  }
+
+  #reach({ voters, commitQuorum = this.current.commitQuorum }: WantedMembers): Reach {
+    const { core, clock } = this.#parts;
+    return core.reach({ voters, ...(commitQuorum ? { commitQuorum } : {}) }, clock.now());
   }
 
   get #isRenewing(): boolean {
@@ -168,12 +173,10 @@ export class Membership {
     { signal, force, timeoutMs = this.#parts.timeoutMs }: ChangeOptions,
   ): Promise<void> {
     const { clock, core, touch, timeoutFor } = this.#parts;
-    const { commitQuorum = this.current.commitQuorum } = wanted;
     const began = clock.now();
-    const members = { voters: wanted.voters, ...(commitQuorum ? { commitQuorum } : {}) };
     while (core.inspection.role === "leader") {
       const now = clock.now();
-      const reach = core.reach(members, now);
+      const reach = this.#reach(wanted);
       const { isEnough, isPossible, silent, never, unconfirmed } = reach;
       if (force ? isPossible : isEnough) return;
       const patienceMs =

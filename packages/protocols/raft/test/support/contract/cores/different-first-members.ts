@@ -28,10 +28,15 @@ export function firstMembers<Body extends MessageBody>(tried: TriedCore<Body>): 
             const table = group([odd], marksFolder);
             table.pass(10_000);
             const { leader } = table;
-            ok(leader !== undefined && leader.id !== odd, `${odd} differs, and ${leader?.id} leads`);
-            table.propose(leader.id, "x");
+            // With marks, the other two wait for it.
+            equal(
+              leader !== undefined && leader.id !== odd,
+              !marksFolder,
+              `${odd} differs, and ${leader?.id} leads`,
+            );
+            table.propose((leader ?? table.get(odd)).id, "x");
             table.pass(1_000);
-            for (const id of ids) deepEqual(commands(table.get(id)), id === odd ? [] : ["x"]);
+            for (const id of ids) deepEqual(commands(table.get(id)), id === odd || marksFolder ? [] : ["x"]);
             deepEqual(
               ids.filter((id) => mustStop(table, id)),
               [odd],

@@ -19,8 +19,7 @@ const kinds = [
   "readRequest",
   "readResponse",
   "timeoutNow",
-  "greeting",
-  "greetingAnswer",
+  "rollCall",
 ];
 
 /** Loses some messages of each kind, in a run that needs all kinds. */
@@ -38,7 +37,7 @@ export function lostMessages<Body extends MessageBody>(
   ];
 }
 
-/** A leader transfers the leadership to a member that has returned with a new disk. The member's refusal is lost. */
+/** A leader transfers the leadership to a member that has just returned with a new disk. The member's refusal is lost. */
 function refuse<Body extends MessageBody>({ make, ...tried }: TriedCore<Body>): void {
   let disks = 0;
   const restarted: TriedCore<Body>["make"] = (options, random, ...rest) =>
@@ -49,7 +48,6 @@ function refuse<Body extends MessageBody>({ make, ...tried }: TriedCore<Body>): 
   const other = ids.find((id) => id !== leader.id)!;
   disks++;
   table.join(other);
-  table.pass(500);
   const losses = new Losses<Body>(({ message }) => message.body?.$case === "transferRefused");
   leader.core.transferLeadership(other, table.now);
   table.propose(leader.id, "x");

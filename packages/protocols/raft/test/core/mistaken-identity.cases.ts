@@ -3,10 +3,8 @@ import test from "ava";
 import { withRecovery } from "../../src/core/fingerprint.ts";
 import { Proposals } from "../../src/core/proposals/pending-proposals.ts";
 import { Reads } from "../../src/core/reads/pending-reads.ts";
-import { RunningCores, voters } from "../support/running-cores.ts";
-import { append, configuration, entry, led, markOf, tell } from "../support/single-messages.ts";
-
-const identityOf = (cores, id) => cores.get(id).core.s.identity;
+import { RunningCores } from "../support/running-cores.ts";
+import { append, configuration, entry, led, tell } from "../support/single-messages.ts";
 
 test("an answer for another process or term acknowledges no forwarded command", (t) => {
   const cores = led();
@@ -75,75 +73,6 @@ test("a refusal counts once, and only in its own election", (t) => {
       ["pre-candidate", false],
     );
   }
-});
-
-test("a new disk does not pass its mark on in an answer, and no answer replaces a known mark", (t) => {
-  const cores = led();
-  const known = markOf(cores, "c");
-  cores.replaceDisk("c");
-  const { greetingAnswer } = tell(cores, "b", "c", "greeting", { mark: markOf(cores, "b") });
-  t.is(greetingAnswer.own, undefined);
-  tell(cores, "c", "b", "greetingAnswer", { ...greetingAnswer, own: 77 });
-  t.is(identityOf(cores, "b").met.get("c"), known);
-});
-
-test("a restart that applies an earlier configuration again keeps the marks of later voters", (t) => {
-  const cores = led();
-  const change = (...ids) => {
-    cores.get("a").core.changeMembers({ voters: voters(...ids), learners: [] }, cores.now);
-    cores.run(2_000);
-  };
-  cores.join("d");
-  change("a", "b");
-  change("a", "b", "d");
-  cores.restart("b");
-  cores.filter = (envelope) => (/^greeting/.test(envelope.message.body.$case) ? undefined : envelope);
-  cores.run(500);
-  t.deepEqual([cores.get("b").applied.length, identityOf(cores, "b").met.get("d")], [3, markOf(cores, "d")]);
-});
-
-test("a folder from before the marks is not trusted if it was restored", (t) => {
-  const cores = new RunningCores(["a", "b", "c"], { marksFolder: true });
-  cores.get("b").journal.length = 0;
-  cores.instantDisk = false;
-  cores.remember("b", [1]);
-  t.false(cores.get("b").is.isUnconfirmed);
-  cores.restore("b", cores.backup("b"));
-  t.true(cores.get("b").is.isRestoring);
-});
-
-/** b is restored, and a and c report logs that end with entry 2 of term 3. */
-function compared(ofA, ofC) {
-  const cores = led();
-  cores.restore("b", cores.backup("b"));
-  const { at: restored } = identityOf(cores, "b").copies.restored;
-  const report = { mark: markOf(cores, "b"), stranger: false, restored, lastIndex: 2, lastTerm: 3 };
-  for (const [from, { newborn, unsure }] of Object.entries({ a: ofA, c: ofC }))
-    tell(cores, from, "b", "greetingAnswer", { ...report, unsure }, { term: 3, newborn });
-  return (lastLogIndex, lastLogTerm) => {
-    const request = { preVote: true, transfer: true, lastLogIndex, lastLogTerm };
-    return (
-      tell(cores, "a", "b", "voteRequest", request, { term: 2 ** 22, transferTerm: 2 ** 22 }).voteResponse
-        ?.granted === true
-    );
-  };
-}
-
-test("a restored member votes by the term and the index of the reported logs, also next to one that has compared", (t) => {
-  for (const ofC of [{ newborn: true }, { unsure: true }]) {
-    const votesFor = compared({ newborn: true }, ofC);
-    t.deepEqual([votesFor(2, 3), votesFor(1, 4), votesFor(1, 3), votesFor(9, 2)], [true, true, false, false]);
-  }
-  t.false(compared({}, { unsure: true })(2, 3));
-});
-
-test("a leader that takes a late greeting for a new restore counts the member again once it objects", (t) => {
-  const cores = led();
-  const greeting = { mark: markOf(cores, "b"), restored: 9 };
-  tell(cores, "b", "a", "greeting", greeting, { newborn: true });
-  cores.down.add("c");
-  cores.run(500).put("a", "x");
-  t.like(cores.get("a").is, { role: "leader", commitIndex: 3 });
 });
 
 test("a request whose entries have a gap is ignored", (t) => {

@@ -1,0 +1,259 @@
+// The four rules of folders, on cores without a host.
+import test from "ava";
+import { commands } from "./cores.ts";
+import { RunningCores, voters } from "./running-cores.ts";
+
+const abc = ["a", "b", "c"];
+const logs = (cores) => [...cores.members.values()].map((member) => commands(member).join());
+const waiting = (cores) => [...cores.members.keys()].filter((id) => cores.get(id).is.isUnconfirmed);
+const kindOf = ({ message }) => message.body.$case;
+const founding = (more) => ({
+  founding: { name: "g", isListed: true, firstEntry: () => new Uint8Array(64), ...more },
+});
+
+export function testFolderRules(name, Core) {
+  const coresOf = (ids = abc, options = {}) =>
+    new RunningCores(ids, { marksFolder: true, firstMembers: ids.join(", "), ...options }, Core);
+  const group = (ids, options) => coresOf(ids, options).start();
+  const scene = (title, run) => test(`${name}: ${title}`, run);
+
+  scene("a first start waits for all voters, names the missing one, and lists every mark", (t) => {
+    const cores = coresOf();
+    cores.down.add("c");
+    t.is(cores.run(20_000).leader, undefined);
+    t.regex(cores.get("a").is.obstacle, /no answer from c.*needsAllFounders: false/);
+    t.deepEqual([cores.notices("a"), cores.get("a").is.lostDiskSeenBy], [["waits"], []]);
+    cores.down.clear();
+    const { members } = cores.run(4_000).leader.is;
+    t.deepEqual(
+      abc.map((id) => members.markOf(id)),
+      abc.map((id) => cores.get(id).is.folder.mark),
+    );
+    cores.sent = [];
+    cores.restart("b");
+    t.deepEqual([cores.run(3_000).count("rollCall"), waiting(cores)], [0, []]);
+  });
+
+  scene("a founder asks the peers before it promises, and again before it campaigns", (t) => {
+    const cores = coresOf(["a"], founding());
+    const { core } = cores.get("a");
+    const seen = [];
+    for (let round = 0; round < 3; round++) {
+      seen.push([core.s.charter?.isOpen, cores.run(3_000).leader?.id]);
+      core.peersAgreed(cores.now);
+      cores.drain("a");
+    }
+    t.deepEqual(seen, [
+      [undefined, undefined],
+      [false, undefined],
+      [true, "a"],
+    ]);
+  });
+
+  scene("two emptied voters begin nothing, also if the third has only promised the charter", (t) => {
+    for (const hasEntries of [true, false]) {
+      const cores = coresOf();
+      cores.filter = (e) => (hasEntries || e.to !== "c" || kindOf(e) === "rollCall" ? e : undefined);
+      cores.start().put("a", "1");
+      cores.filter = (e) => e;
+      cores.down.add("c");
+      for (const id of "ab") cores.replaceDisk(id);
+      cores.run(10_000).down.clear();
+      t.is(cores.run(10_000).leader, undefined);
+      t.regex(cores.get("c").is.obstacle, /folder of a, b is new or a copy.*adoptFolder.*recoverQuorum/);
+      cores.adopt(...abc).run(5_000);
+      t.deepEqual(logs(cores.put("b", "2")), Array(3).fill(hasEntries ? "1,2" : "2"));
+    }
+  });
+
+  for (const kind of ["emptied", "restored"])
+    scene(
+      `a voter that is ${kind} counts only once the others have committed its mark, by a joint change`,
+      (t) => {
+        const cores = group();
+        const backup = cores.backup("c");
+        cores.down.add("b");
+        const late = cores.put("a", "1").sent.findLast(({ from }) => from === "c");
+        if (kind === "emptied") cores.replaceDisk("c");
+        else cores.restore("c", backup);
+        cores.put("a", "2").receive(late);
+        t.deepEqual([commands(cores.run(300).get("a")), waiting(cores)], [["1"], ["c"]]);
+        t.is(
+          cores.get("a").is.members.index,
+          0,
+          "a change that could not commit would block the former folder",
+        );
+        cores.down = new Set(["a"]);
+        t.not(cores.run(5_000).get("b").is.role, "leader");
+        cores.down.clear();
+        const changes = cores.run(5_000).effects("a", "configuration");
+        t.deepEqual(
+          changes.slice(-2).map(({ configuration }) => configuration.outgoing.length),
+          [3, 0],
+        );
+        t.like(cores.get("c").is, { isRestoring: false, lostDiskSeenBy: [], members: { changedAt: 0 } });
+        t.deepEqual(cores.notices("c").includes("lost-disk"), kind === "emptied");
+        cores.down = new Set(["a"]);
+        t.deepEqual(commands(cores.run(5_000).put("b", "3").get("c")), ["1", "2", "3"]);
+      },
+    );
+
+  scene("a disk that has gone back unnoticed draws a new mark once a heartbeat shows it", (t) => {
+    const cores = group();
+    const [backup, { mark }] = [cores.backup("c"), cores.get("c").is.folder];
+    cores
+      .put("a", "1")
+      .get("c")
+      .journal.splice(0, Number.POSITIVE_INFINITY, ...backup);
+    cores.restart("c");
+    cores.run(1_000);
+    t.not(cores.get("c").is.folder.mark, mark);
+    t.deepEqual([cores.notices("c"), waiting(cores), logs(cores)], [["went-back"], [], ["1", "1", "1"]]);
+  });
+
+  scene("a vote is for one folder: neither its late answer nor a second request counts for the next", (t) => {
+    const cores = coresOf().run(50);
+    const held = [];
+    cores.filter = (e) => (e.to === "a" && cores.get("a").is.role === "candidate" ? void held.push(e) : e);
+    cores.get("a").core.campaign(cores.now);
+    const request = cores.run(50).sent.findLast(({ from, to }) => from === "a" && to === "b");
+    const grant = held.find(({ from }) => from === "b");
+    cores.receive({ ...request, message: { ...request.message, mark: 7 } });
+    t.false(cores.network.at(-1).message.body.value.granted);
+    cores.receive({ ...grant, message: { ...grant.message, toMark: 7 } });
+    t.is(cores.get("a").is.role, "candidate");
+    cores.receive(grant);
+    t.is(cores.get("a").is.role, "leader");
+  });
+
+  scene("a removed voter stays removed when it returns empty", (t) => {
+    const cores = group();
+    cores.get("a").core.changeMembers({ voters: voters("a", "b"), learners: [] }, cores.now);
+    cores.run(200).replaceDisk("c");
+    t.deepEqual(
+      [cores.run(10_000).get("a").is.members.all, cores.get("c").is.log.lastIndex],
+      [["a", "b"], 0],
+    );
+  });
+
+  scene(
+    "a change is refused if its voters could never decide, and others are listed when they answer",
+    (t) => {
+      const cores = group(["a", "b"]);
+      const change = (ids) =>
+        cores.get("a").core.changeMembers({ voters: voters(...ids), learners: [] }, cores.now);
+      t.is(change("abcd"), "unreachable");
+      t.is(change("abc"), 2);
+      cores.down.add("c");
+      cores.run(500).join("c");
+      cores.down.clear();
+      t.is(cores.run(1_000).get("a").is.members.markOf("c"), cores.get("c").is.folder.mark);
+    },
+  );
+
+  scene("copies wait until all are adopted, and then the latest log begins a new history", (t) => {
+    for (const order of [abc, ["c", "a", "b"], ["b", "c", "a"]]) {
+      const cores = group();
+      const backups = order.map((id, i) => cores.put("a", `${i}`).backup(id));
+      const before = cores.put("a", "lost").leader.is;
+      for (const [i, id] of order.entries()) cores.restore(id, backups[i]);
+      t.is(cores.run(5_000).leader, undefined);
+      t.regex(cores.get("b").is.obstacle, /folder of a, b, c is new or a copy.*adoptFolder/);
+      t.is(cores.adopt(order[0], order[2]).run(5_000).leader, undefined);
+      t.regex(cores.get(order[2]).is.obstacle, new RegExp(`${order[1]} is not adopted`));
+      for (const id of abc) cores.restart(id);
+      const { is } = cores.adopt(order[1]).run(5_000).leader;
+      t.deepEqual([waiting(cores), logs(cores)], [[], Array(3).fill("0,1,2")]);
+      t.true(is.term > before.term + 10_000 && is.historyId !== before.historyId);
+      cores.restore(order[0], backups[0]);
+      t.true(cores.run(500).effects(order[0], "disagreement").at(-1).stops, "a copy from the old history");
+    }
+  });
+
+  scene("a copy of a sole voter adopts itself, unless the group has had other members", (t) => {
+    const cores = group(["a"]).put("a", "1");
+    for (const text of "23") {
+      cores.restore("a", cores.backup("a"));
+      cores.run(100).put("a", text);
+    }
+    t.deepEqual([logs(cores), cores.notices("a")], [["1,2,3"], ["adopted-itself", "adopted-itself"]]);
+    cores.down.add("b");
+    for (const learners of [voters("b"), []]) {
+      cores.get("a").core.changeMembers({ voters: voters("a"), learners }, cores.now);
+      cores.run(100);
+    }
+    cores.restore("a", cores.backup("a"));
+    t.is(cores.run(5_000).leader, undefined);
+    t.truthy(cores.adopt("a").run(100).leader);
+  });
+
+  const recordOf = (...marks) => new Map(abc.map((id, i) => [id, marks[i]]));
+
+  scene("a founders' record lets a majority of its folders begin, and no others", (t) => {
+    for (const markOfB of [2, 20]) {
+      const cores = coresOf();
+      cores.down.add("c");
+      cores.replaceDisk("a", founding({ mark: 1, recorded: recordOf(1, 2, 3) }));
+      cores.replaceDisk("b", founding({ mark: markOfB }));
+      t.is(cores.run(5_000).leader !== undefined, markOfB === 2);
+    }
+  });
+
+  scene("a first entry under another record gives way to the history that commits", (t) => {
+    const cores = coresOf();
+    for (const [id, mark, markOfC] of [
+      ["a", 1, 3],
+      ["b", 2, 30],
+      ["c", 30, 30],
+    ])
+      cores.replaceDisk(id, founding({ mark, recorded: recordOf(1, 2, markOfC) }));
+    cores.drop();
+    cores.filter = (e) => (cores.get("a").is.role === "leader" ? undefined : e);
+    cores.get("a").core.campaign(cores.now);
+    cores.drain("a");
+    cores.settle((e) => cores.filter(e) !== undefined);
+    cores.drop();
+    cores.filter = (e) => e;
+    t.deepEqual(
+      abc.map((id) => cores.get(id).is.log.lastIndex),
+      [1, 0, 0],
+    );
+    cores.down.add("a");
+    cores.run(5_000).put("b", "1").restart("a");
+    cores.down.clear();
+    t.deepEqual([logs(cores.run(1_000)), cores.effects("a", "disagreement")], [["1", "1", "1"], []]);
+    cores.restart("a");
+    t.is(cores.get("a").is.members.markOf("c"), 30);
+  });
+
+  scene(
+    "with needsAllFounders: false, a majority begins, and the leader lists each mark that it hears",
+    (t) => {
+      const cores = coresOf(abc, { needsAllFounders: false });
+      const unmarked = () => abc.filter((id) => !cores.get("a").is.members.markOf(id));
+      cores.down.add("c");
+      t.deepEqual(unmarked(cores.start().put("a", "1")), ["c"]);
+      cores.down.clear();
+      t.deepEqual([unmarked(cores.run(1_000)), cores.notices("c")], [[], []]);
+      cores.down.add("b");
+      cores.replaceDisk("c");
+      t.deepEqual(
+        [commands(cores.put("a", "2").get("a")), cores.get("c").is.folder.isOriginal],
+        [["1"], false],
+      );
+    },
+  );
+
+  scene("a stray leader stops no member, not even while the group has no leader", (t) => {
+    const [cores, stray] = [group(), coresOf(["d"]).start("d")];
+    stray.get("d").core.changeMembers({ voters: voters("d"), learners: voters(...abc) }, stray.now);
+    const messages = stray.sent.concat(stray.drain("d") ?? stray.network).filter(({ to }) => to !== "d");
+    for (const id of abc) cores.restart(id);
+    for (const message of messages) cores.receive(message);
+    const stops = abc.map((id) => cores.effects(id, "disagreement").map(({ stops }) => stops));
+    t.deepEqual(stops, [[false], [false], [false]]);
+    for (const answer of cores.network.splice(0)) stray.receive(answer);
+    t.like(stray.get("d").is, { role: "leader" });
+    t.is(stray.get("d").core.refusedAt("b"), stray.now);
+  });
+}
