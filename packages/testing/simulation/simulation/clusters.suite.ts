@@ -38,7 +38,7 @@ async function startNode(host: Host, story: Story): Promise<Runner> {
   }
   const name = names[place % 3]!;
   const drawn = host.random.fork("mark").uint32().toString(36);
-  const own = await claim(host.disk, "", { cluster: "shop", id: name, born: host.id, drawn });
+  const own = await claim(host.disk, "", { cluster: "shop", id: name, drawn });
   const node = new ClusterNode(host, name, own, isFirst || story === "moved" ? "first" : "second");
   // A moved node that first meets a node with a new folder takes itself for a new cluster, so it waits for the others.
   const isReady = (): boolean => node.isSettled && (!moves || node.areDecided(machines.slice(1, 3)));

@@ -11,8 +11,8 @@ export const clusters: readonly PlantedBug[] = [
     "copy-not-noticed",
     "treats a copied folder as the original",
     "folder.ts",
-    "found.born !== born",
-    "false",
+    "return contradicts(disk, found.stamp, birthOf);",
+    "return false;",
   ),
   bug(
     "names-are-enough",

@@ -86,3 +86,17 @@ export function describeMessage(channel: string, message: unknown, lengthMax = 1
   const reading = `${channel} ${text}`;
   return reading.length > lengthMax ? `${reading.slice(0, lengthMax - 3)}...` : reading;
 }
+
+/** A program's `describe` need not know the messages with which hosts begin groups. */
+export function describerOf(describe: Describe = describeMessage): Describe {
+  return (channel, message) => {
+    if (channel !== "host/register") return describe(channel, message);
+    try {
+      return describe(channel, message) ?? describeMessage(channel, message);
+    } catch {
+      return describeMessage(channel, message);
+    }
+  };
+}
+
+type Describe = (channel: string, message: unknown) => string;

@@ -13,7 +13,7 @@ import { type HostParts, SimulatedHost } from "./host.ts";
 import { Loop } from "./loop.ts";
 import { checkMachineModel, type MachineModel } from "./machine-model.ts";
 import { CrashPoints } from "./points.ts";
-import { describeMessage, Trace } from "./trace.ts";
+import { describerOf, Trace } from "./trace.ts";
 import { type SimulatedWarning, Warnings } from "./warnings.ts";
 
 /** Options of a world. */
@@ -109,7 +109,7 @@ export class World<Node> {
       network: this.network,
       random: this.random,
       trace: this.trace,
-      describe: this.trace && (options.describe ?? describeMessage),
+      describe: this.trace && describerOf(options.describe),
       machine: (id) => this.#byId.get(id),
       peersOf: ({ id }) =>
         model.peers?.(id, this.ids) ??

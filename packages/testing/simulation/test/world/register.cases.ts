@@ -342,6 +342,11 @@ test("register: beyond its bound, it forgets destroyed names only together with 
   t.is((await enter(world, "n1", "raft/kept")).mark, undefined);
 });
 
+test("register: a program's describe need not know its messages", async (t) => {
+  const world = await withRecords(3, { trace: true, describe: (_, { body }) => body.$case });
+  t.deepEqual(world.failures, []);
+});
+
 test("register: messages of another shape are dropped", async (t) => {
   const world = worldOf(2);
   await enter(world, "n1", "raft/a");
