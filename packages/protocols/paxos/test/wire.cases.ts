@@ -1,6 +1,7 @@
 import test from "ava";
 import { ballotOf, nextBallot } from "../src/core/log/ballots.ts";
-import { Message, SynodMessage, SynodRecord } from "../src/gen/paxos.ts";
+import { Message } from "../src/gen/paxos.ts";
+import { SynodMessage, SynodRecord } from "../src/gen/synod.ts";
 
 // Bytes as released versions have sent and stored them. Their encoding must never change. Messages that Paxos shares
 // with Raft are recorded in Raft's tests.

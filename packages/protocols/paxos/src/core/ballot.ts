@@ -1,7 +1,7 @@
 import type { NodeId } from "@coterie/host";
-import type { Ballot } from "../gen/paxos.ts";
+import type { Ballot } from "../gen/synod.ts";
 
-export type { Ballot } from "../gen/paxos.ts";
+export type { Ballot } from "../gen/synod.ts";
 
 /** A ballot that is lower than every real ballot. */
 export const noBallot: Ballot = { number: 0, priority: 0, node: "", life: 0 };

@@ -19,12 +19,15 @@ import {
   syncResult,
 } from "@coterie/node-kit";
 import { bytes as raw } from "@coterie/state-machine";
-import { type Disk, openAtomicFile, readAtomicFile } from "@coterie/storage";
-import { type ChosenEffect, quorumsText, SynodCore } from "../core/synod/synod-core.ts";
-import { OptionError, StoppedError, TimeoutError, ValueTooLargeError } from "../errors.ts";
-import { SynodMessage, SynodRecord } from "../gen/paxos.ts";
+import { type OwnEffect, quorumsText, SynodCore } from "../core/synod/synod-core.ts";
+import { OptionError, StoppedError, ValueTooLargeError } from "../errors.ts";
+import { SynodMessage, type SynodRecord } from "../gen/synod.ts";
+import { originalMark } from "../legacy/unmarked-synod.ts";
 import { chooseSynodOptions, type SynodOptions } from "../options.ts";
-import { SynodFile } from "./synod-file.ts";
+import { hasBegun, openSynodFile, type SynodFile } from "./synod-file.ts";
+import { obstacleOf, UndecidedError } from "./synod-timeout.ts";
+
+type Registration = Awaited<ReturnType<NonNullable<Host["register"]>["enter"]>>;
 
 /** An agreement on one value among a set of nodes. */
 export interface Synod<Value> extends AsyncDisposable {
@@ -45,7 +48,7 @@ export type SynodHandle<Value> = Synod<Value> & Closable;
 
 /**
  * Takes part in an agreement on one value. The node's promises and accepted proposals are stored on the host's disk. Throws
- * `OptionError`, the disk's errors, and the transport's `ChannelInUseError` if this host already takes part.
+ * `OptionError` (also if the acceptors or quorums have changed), the disk's errors, and the transport's `ChannelInUseError` if this host already takes part.
  */
 export async function createSynod<Value>(
   host: Host,
@@ -55,16 +58,11 @@ export async function createSynod<Value>(
   const chosen = chooseSynodOptions(options as SynodOptions<Value>);
   refuseAsync("values.encode", chosen.values.encode, OptionError);
   const { name, acceptors, quorums, distinguished, retryMs } = chosen;
-  const channel = host.transport.open(`synod/${name}`, SynodMessage);
+  const path = `synod/${name}`;
+  const channel = host.transport.open(path, SynodMessage);
   try {
-    const stored = await openAtomicFile(host.disk, `synod/${name}`);
-    const record = stored.value && SynodRecord.decode(stored.value);
     const own = quorumsText(acceptors, quorums);
-    const votedWith = ((record?.accepted ?? record?.chosen) && record?.quorums) || own;
-    if (votedWith !== own)
-      host.warn(
-        `Agreement ${name} has the acceptors and quorums ${own}, but this node has voted with ${votedWith}. Nodes may therefore get different values. Restore the earlier options, or use a new name.`,
-      );
+    const { file, record } = await openSynodFile(host, name, acceptors, own);
     let hasWarned = false;
     const ignored = (from: string, theirs: string): void => {
       if (hasWarned) return;
@@ -73,13 +71,9 @@ export async function createSynod<Value>(
         `Agreement ${name} ignores ${from}, whose acceptors and quorums are ${theirs} instead of ${own}. Use the same options on every node.`,
       );
     };
-    const file = new SynodFile(stored, host.clock, votedWith);
-    const lives = (record?.lives ?? 0) + 1;
-    const known: SynodRecord = { promised: undefined, accepted: undefined, ...record, lives };
-    await file.store(known);
+    const { lives } = record;
     // With a wiped disk, a node counts its starts from 1 again. The random part prevents it from reusing forgotten ballots.
     const life = (host.random.uint32() % 2 ** 31) * 2 ** 21 + (lives % 2 ** 21);
-    if (!record?.accepted && !record?.chosen) holdBackWhileObstructed(host, channel);
     const late = new LateAnswers(host.transport, channel);
     const peers = distinguished ? [...acceptors, distinguished] : acceptors;
     const mayArrive = (askedAt: number, now: number): boolean =>
@@ -88,45 +82,20 @@ export async function createSynod<Value>(
     const parts = { id: host.id, life, lives, acceptors, learners: acceptors, quorums, retryMs, mayArrive };
     const core = new SynodCore(
       { ...parts, ignored, distinguished: distinguished || undefined },
-      host.random.fork(`synod/${name}`),
+      host.random.fork(path),
       record,
     );
-    return closable(new SynodNode(host, chosen, core, file, channel));
+    const hasHistory = (): boolean => hasBegun(core);
+    // A node that has only waited knows nothing, and must not hold up a founding after it has closed.
+    const ids = hasHistory() ? acceptors : [];
+    const registration = await host.register?.enter(path, { ids, voters: acceptors, hasHistory });
+    if (acceptors.includes(host.id))
+      registration?.keepRecord(acceptors, { asksPeers: record.seat.mark !== originalMark });
+    return closable(new SynodNode(host, chosen, core, file, channel, registration));
   } catch (error) {
     channel[Symbol.dispose]();
     throw error;
   }
-}
-
-/**
- * An acceptor with an empty folder helps to choose no value while a refused peer may know the chosen one. It can still learn that
- * value. A host that runs only agreements never settles, so it names an obstacle for a used folder too.
- */
-function holdBackWhileObstructed(host: Host, channel: Channel<SynodMessage>): void {
-  const receive = channel.receive.bind(channel);
-  let isUsed: boolean | undefined;
-  channel.receive = (receiver) =>
-    receive((from, message) => {
-      const isVote = message.body?.$case === "prepare" || message.body?.$case === "accept";
-      if (!isVote || isUsed || host.foundingObstacle?.() === undefined) return receiver(from, message);
-      if (isUsed !== undefined) return;
-      isUsed = false;
-      // The proposer repeats its request.
-      void hasAcceptedAny(host.disk).then((has) => {
-        isUsed = has;
-      });
-    });
-}
-
-/** Whether this folder has accepted a value in any agreement. A file that cannot be read proves nothing. */
-async function hasAcceptedAny(disk: Disk): Promise<boolean> {
-  for (const name of await disk.list("synod").catch(() => [])) {
-    const record = await readAtomicFile(disk, `synod/${name}`)
-      .then((value) => value && SynodRecord.decode(value))
-      .catch(() => undefined);
-    if (record?.accepted) return true;
-  }
-  return false;
 }
 
 /** A record contains a value twice, as the accepted and as the chosen value, and must fit into an atomic file. */
@@ -153,27 +122,47 @@ class SynodNode<Value> implements Synod<Value> {
   readonly #waiting: Waiting<Uint8Array>;
   readonly #file: SynodFile;
   readonly #unmeasure: (() => void) | undefined;
+  readonly #registration: Registration | undefined;
+  /** When each acceptor last sent a message. */
+  readonly #heardAt: Map<string, number> = new Map();
   #next = 1;
   #isClosed = false;
 
   constructor(
     host: Host,
-    options: Chosen<SynodOptions<Value>>,
+    options: ReturnType<typeof chooseSynodOptions<Value>>,
     core: SynodCore,
     file: SynodFile,
     channel: Channel<SynodMessage>,
+    registration: Registration | undefined,
   ) {
     this.#host = host;
     this.#options = options;
     this.#core = core;
     this.#file = file;
     this.#waiting = new Waiting(host.clock);
-    this.#driver = drive<SynodMessage, SynodRecord, ChosenEffect>(host, {
+    this.#registration = registration;
+    const quorums = quorumsText(options.acceptors, options.quorums);
+    const receive = channel.receive.bind(channel);
+    channel.receive = (receiver) =>
+      receive((from, message) => {
+        if (message.quorums === quorums && options.acceptors.includes(from))
+          this.#heardAt.set(from, host.clock.now());
+        receiver(from, message);
+      });
+    core.start(host.clock.now());
+    this.#driver = drive<SynodMessage, SynodRecord, OwnEffect>(host, {
       name: "synod",
       core,
       channel,
-      persist: (records) => file.store(records.at(-1)!),
-      perform: ({ value }) => this.#waiting.answerUpTo(this.#next, value),
+      persist: (records) => {
+        registration?.noteMembers(options.acceptors);
+        return file.store(records.at(-1)!);
+      },
+      perform: (effect) =>
+        effect.type === "chosen"
+          ? this.#waiting.answerUpTo(this.#next, effect.value)
+          : this.#askPeers(effect.marks),
       stopped: () => this.#stop(),
     });
     this.#unmeasure = host.measure(`synod:${options.name}`, () => ({}), {
@@ -189,7 +178,7 @@ class SynodNode<Value> implements Synod<Value> {
   }
 
   /** The acceptor's state and the chosen value, for invariant checks. */
-  inspect(): Pick<SynodCore, "acceptor" | "chosen"> {
+  inspect(): Pick<SynodCore, "acceptor" | "chosen" | "seat"> {
     return this.#core;
   }
 
@@ -211,18 +200,17 @@ class SynodNode<Value> implements Synod<Value> {
     refuseUnknown(mayCommit ? "propose" : "learn", wait, ["signal", "timeoutMs"], OptionError);
     wait.signal?.throwIfAborted();
     const { name, values, timeoutMs, acceptors } = this.#options;
-    const { id, transport } = this.#host;
-    const lacksAddress = (peer: string): boolean => peer !== id && !!transport.link && !transport.link(peer);
-    const timedOut = (_: number, afterMs: number): Error =>
-      new UndecidedError(
-        `${what} in agreement "${name}"`,
-        afterMs,
-        acceptors,
-        mayCommit,
-        acceptors.filter(lacksAddress),
-        this.#host.foundingObstacle?.(),
-      );
-    ask(this.#host.clock.now());
+    const askedAt = this.#host.clock.now();
+    const timedOut = (_: number, afterMs: number): Error => {
+      const { seat, replaced } = this.#core;
+      // An acceptor that has accepted nothing does not answer a learner.
+      const isAsked = mayCommit || (!seat.isBound && acceptors.includes(this.#host.id));
+      const silent = acceptors.filter((id) => isAsked && (this.#heardAt.get(id) ?? -Infinity) < askedAt);
+      const peers = this.#registration?.awaited;
+      const obstacle = obstacleOf(this.#host, { acceptors, isBound: seat.isBound, silent, replaced, peers });
+      return new UndecidedError(`${what} in agreement "${name}"`, afterMs, mayCommit, obstacle);
+    };
+    ask(askedAt);
     this.#driver.touch();
     const known = this.#core.chosen;
     if (known !== undefined) return values.decode(copyOf(known));
@@ -231,12 +219,22 @@ class SynodNode<Value> implements Synod<Value> {
     );
   }
 
+  #askPeers(marks: string): void {
+    const found = (): void => {
+      this.#core.found(marks, this.#host.clock.now());
+      this.#driver.touch();
+    };
+    if (this.#registration === undefined || this.#core.seat.isAdopted) found();
+    else this.#registration.askPeers(this.#options.acceptors, found);
+  }
+
   #stopped(mayCommit: boolean): Error {
     return new StoppedError(mayCommit, { cause: this.#host.failed.reason });
   }
 
   #stop(): void {
     this.#isClosed = true;
+    this.#registration?.[Symbol.dispose]();
     this.#waiting.refuseAll(() => this.#stopped(true));
   }
 
@@ -245,24 +243,5 @@ class SynodNode<Value> implements Synod<Value> {
     this.#unmeasure?.();
     this.#driver[Symbol.dispose]();
     await this.#file.settled();
-  }
-}
-
-/** This node did not learn a chosen value in time. */
-class UndecidedError extends TimeoutError {
-  constructor(
-    what: string,
-    timeoutMs: number,
-    acceptors: readonly string[],
-    mayCommit: boolean,
-    missing: readonly string[],
-    obstacle: string | undefined,
-  ) {
-    super(what, timeoutMs, null, mayCommit);
-    const retry = mayCommit ? " The value may still be chosen: propose again to learn which one is." : "";
-    this.message = `${what} was not answered within ${Math.round(timeoutMs)} ms: are most of the acceptors up, ${acceptors.join(", ")}?${retry}`;
-    if (missing.length > 0)
-      this.message += ` This host has no address for ${missing.join(", ")}: pass peers to createHost.`;
-    if (obstacle !== undefined) this.message += ` ${obstacle}`;
   }
 }

@@ -6,7 +6,9 @@ import { InputCoverage } from "@coterie/test-support/search/inputs";
 import { ballotStep } from "../../src/core/log/ballots.ts";
 import { PaxosCore } from "../../src/core/log/paxos-core.ts";
 import { SynodCore } from "../../src/core/synod/synod-core.ts";
-import { Message, SynodMessage } from "../../src/gen/paxos.ts";
+import { Message } from "../../src/gen/paxos.ts";
+import { SynodMessage } from "../../src/gen/synod.ts";
+import { smallFolderScopes } from "./synod-folder-scopes.ts";
 import { synodScope, synodWalks } from "./synod-scope.ts";
 
 /** Messages that only spread the result. Without them, a node learns a value only from acceptors. */
@@ -61,6 +63,7 @@ const smallSynods = [
     situations: ["ballot adopts another node's value"],
   },
 ].map(synodScope);
+smallSynods.push(...smallFolderScopes);
 
 const largeSynods = [
   {

@@ -11,6 +11,7 @@ import { suite as synod } from "../../simulation/synod.suite.ts";
 import { createSynod, OptionError, type Synod, TimeoutError, ValueTooLargeError } from "../../src/index.ts";
 // In the same process, because the start of a process takes longer than most of these tests.
 import "../log/folders.simulation.cases.ts";
+import "./folders.simulation.cases.ts";
 import "./interrupted.simulation.cases.ts";
 import "../log/recovery.simulation.cases.ts";
 import "./synod-node.simulation.cases.ts";
@@ -91,9 +92,8 @@ test("nodes with different quorums ignore each other", async (t) => {
   await world.until(() => world.ids.every((id) => world.node(id)), 1_000);
   const { error } = await ended(world, world.node("n1")!.propose("blue", { timeoutMs: 1_000 }));
   t.true(error instanceof TimeoutError);
-  const { answer } = await ended(world, world.node("n2")!.propose("red"));
-  t.is(answer, "red");
-  t.is(world.node("n1")!.chosen, undefined);
+  const other = await ended(world, world.node("n2")!.propose("red"));
+  t.regex((other.error as Error).message, /waits for n1: open the agreement there, with the same acceptors/);
 });
 
 test("invalid options are rejected", async (t) => {

@@ -4,6 +4,7 @@ import test from "ava";
 import { compareBallots } from "../../src/core/ballot.ts";
 import { quorumsOf } from "../../src/core/quorums.ts";
 import { SynodCore } from "../../src/core/synod/synod-core.ts";
+import { founded } from "../support/seats.ts";
 
 const [blue, red] = [Uint8Array.of(1), Uint8Array.of(2)];
 const ballot = (number, node = "x") => ({ number, priority: 0, node, life: 1 });
@@ -11,7 +12,11 @@ const toAll = (kind) => ["c", "a", "b"].map((to) => `${kind} ${to}`);
 
 function node(id) {
   const roles = { acceptors: ["c", "a", "b"], learners: ["l"], quorums: quorumsOf(3) };
-  const core = new SynodCore({ id, life: 1, lives: 1, retryMs: 100, ...roles }, seededRandom(id), undefined);
+  const record = founded(id, roles.acceptors);
+  const core = new SynodCore({ id, life: 1, lives: 1, retryMs: 100, ...roles }, seededRandom(id), {
+    ...record,
+    seat: { ...record.seat, isBound: true },
+  });
   const self = {
     core,
     /** The content of the last message. */
@@ -23,7 +28,7 @@ function node(id) {
       return messages.map(({ to, message }) => `${message.body.$case} ${to}`);
     },
     hear(from, $case, value, quorums = "a,b,c/2/2") {
-      core.receive(from, { body: { $case, value }, quorums }, 0);
+      core.receive(from, { body: { $case, value }, quorums, charter: "10,20,30" }, 0);
       return self.sent();
     },
     retry() {

@@ -3,7 +3,8 @@ import test from "ava";
 import { quorumsOf } from "../../src/core/quorums.ts";
 import { begin, promised } from "../../src/core/synod/proposer.ts";
 import { SynodCore, type SynodEffect } from "../../src/core/synod/synod-core.ts";
-import type { SynodMessage, SynodRecord } from "../../src/gen/paxos.ts";
+import type { SynodMessage, SynodRecord } from "../../src/gen/synod.ts";
+import { founded } from "../support/seats.ts";
 
 const ids = ["a", "b", "c"];
 const value = (text: string) => new TextEncoder().encode(text);
@@ -31,7 +32,10 @@ class Table {
       distinguished,
       retryMs: 100,
     };
-    this.cores.set(id, new SynodCore(options, seededRandom(`${id}${life}`), this.disks.get(id)));
+    this.cores.set(
+      id,
+      new SynodCore(options, seededRandom(`${id}${life}`), this.disks.get(id) ?? founded(id, ids)),
+    );
   }
 
   /** Carries out the effects of a node. Without `stores`, its writes are not completed yet. */
@@ -161,7 +165,7 @@ test("a promise survives a restart", (t) => {
   const ballot = (number: number) => ({ number, priority: 0, node: "b", life: 1 });
   const quorums = `${ids.join()}/2/2`;
   const ask = (body: SynodMessage["body"]) => {
-    table.cores.get("a")!.receive("b", { body, quorums }, 0);
+    table.cores.get("a")!.receive("b", { body, quorums, charter: "10,20,30" }, 0);
     table.drain("a");
     return table.mail.splice(0).map(({ message }) => message.body?.$case);
   };

@@ -2,6 +2,7 @@ import { seededRandom } from "@coterie/host";
 import test from "ava";
 import { quorumsOf } from "../../src/core/quorums.ts";
 import { SynodCore } from "../../src/core/synod/synod-core.ts";
+import { founded } from "../support/seats.ts";
 
 const acceptors = ["a", "b", "c"];
 /** The last two propose and learn, and are no acceptors. */
@@ -22,7 +23,7 @@ class Schedule {
   }
 
   start(id, life) {
-    const disk = this.nodes.get(id)?.disk;
+    const disk = this.nodes.get(id)?.disk ?? founded(id, acceptors);
     const random = seededRandom(`${id}/${life}`);
     const core = new SynodCore({ ...this.options, id, life, lives: life }, random, disk);
     this.nodes.set(id, { core, disk, life, writing: [], asked: false });

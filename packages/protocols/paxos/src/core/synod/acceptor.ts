@@ -1,4 +1,4 @@
-import { type Ballot, isBefore, noBallot } from "../ballot.ts";
+import { type Ballot, isBefore } from "../ballot.ts";
 
 /** A proposal that was accepted. */
 export interface Accepted {
@@ -12,8 +12,6 @@ export interface Acceptor {
   readonly promised: Ballot;
   readonly accepted: Accepted | undefined;
 }
-
-export const newAcceptor: Acceptor = { promised: noBallot, accepted: undefined };
 
 /** Phase 1 (b): promises to refuse lower ballots. Undefined if a higher ballot was already promised. */
 export function promise(acceptor: Acceptor, ballot: Ballot): Acceptor | undefined {

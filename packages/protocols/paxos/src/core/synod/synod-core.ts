@@ -1,10 +1,12 @@
 import type { Core, Effect, NodeId, Random } from "@coterie/host";
-import type { Proposal, SynodMessage, SynodRecord } from "../../gen/paxos.ts";
+import type { Proposal, Seat, Standing, SynodMessage, SynodRecord } from "../../gen/synod.ts";
 import { type Ballot, ballotAfter, isBefore, later, noBallot } from "../ballot.ts";
 import type { Quorums } from "../quorums.ts";
-import { type Acceptor, accept, newAcceptor, promise } from "./acceptor.ts";
+import { type Acceptor, accept, promise } from "./acceptor.ts";
 import { chosen, type Learner, newLearner, noteAccepted } from "./learner.ts";
 import { begin, type Proposer, promised } from "./proposer.ts";
+import { Roll, votesUnder } from "./roll.ts";
+import { asksAll } from "./seat.ts";
 
 export interface SynodCoreOptions {
   readonly id: NodeId;
@@ -32,20 +34,33 @@ export interface ChosenEffect {
   readonly value: Uint8Array;
 }
 
-export type SynodEffect = Effect<SynodMessage, SynodRecord, ChosenEffect>;
+/** Asks whether a peer has this agreement. If none has, the driver calls `found` with `marks`. */
+export interface AskPeersEffect {
+  readonly type: "ask-peers";
+  readonly marks: string;
+}
+
+export type OwnEffect = ChosenEffect | AskPeersEffect;
+export type SynodEffect = Effect<SynodMessage, SynodRecord, OwnEffect>;
 
 /** How many times the random part of the retry delay can double. */
 const doublingsMax = 4;
 
 /** One node that takes part in an agreement on one value. The node proposes and learns, and may be an acceptor. */
-export class SynodCore implements Core<SynodMessage, SynodRecord, ChosenEffect> {
+export class SynodCore implements Core<SynodMessage, SynodRecord, OwnEffect> {
   readonly #options: SynodCoreOptions;
   readonly #random: Random;
   /** Identifies this node's acceptors and quorums. Every message contains this string. */
   readonly #quorums: string;
+  readonly #roll: Roll;
+  #seat: Seat;
+  /** The acceptors' marks after which no peer has objected. */
+  #unopposed = "";
   #acceptor: Acceptor;
   #learner: Learner = newLearner;
   #proposer: Proposer | undefined;
+  /** The charter of the latest attempt. Empty if that attempt still waits for one. */
+  #charter: string | undefined;
   #chosen: Uint8Array | undefined;
   /** The highest known ballot. This node's next ballot must be higher. */
   #seen: Ballot = noBallot;
@@ -57,14 +72,17 @@ export class SynodCore implements Core<SynodMessage, SynodRecord, ChosenEffect> 
   #retryAt: number = Number.POSITIVE_INFINITY;
   #effects: SynodEffect[] = [];
 
-  constructor(options: SynodCoreOptions, random: Random, record: SynodRecord | undefined) {
+  constructor(options: SynodCoreOptions, random: Random, record: SynodRecord & { readonly seat: Seat }) {
     this.#options = options;
     this.#random = random;
     this.#quorums = quorumsText(options.acceptors, options.quorums);
-    this.#acceptor = record
-      ? { promised: record.promised ?? noBallot, accepted: record.accepted && acceptedOf(record.accepted) }
-      : newAcceptor;
-    this.#chosen = record?.chosen;
+    this.#roll = new Roll(options.acceptors, options.quorums);
+    this.#seat = record.seat;
+    this.#acceptor = {
+      promised: record.promised ?? noBallot,
+      accepted: record.accepted && acceptedOf(record.accepted),
+    };
+    this.#chosen = record.chosen;
     this.#seen = this.#acceptor.promised;
   }
 
@@ -76,8 +94,30 @@ export class SynodCore implements Core<SynodMessage, SynodRecord, ChosenEffect> 
     return this.#acceptor;
   }
 
+  get seat(): Seat {
+    return this.#seat;
+  }
+
+  /** The acceptors whose folders are known not to count. */
+  get replaced(): readonly NodeId[] {
+    return this.#roll.replaced(this.#seat);
+  }
+
   get deadline(): number {
     return this.#chosen === undefined ? this.#retryAt : Number.POSITIVE_INFINITY;
+  }
+
+  /** An acceptor looks for a charter at once, so that a later proposal does not need all acceptors. */
+  start(now: number): void {
+    if (!this.#seeksCharter) return;
+    this.#callRoll();
+    this.#wait(now);
+  }
+
+  /** No peer has objected since this node heard these marks. */
+  found(marks: string, now: number): void {
+    this.#unopposed = marks;
+    if (this.#chosen === undefined) this.#review(now);
   }
 
   /** Proposes `value`. If this node has already proposed another value, the earlier value is kept. */
@@ -103,10 +143,14 @@ export class SynodCore implements Core<SynodMessage, SynodRecord, ChosenEffect> 
     if (mayArrive?.(this.#askedAt, now))
       this.#retryAt = now + retryMs + this.#random.float() * (now - this.#askedAt);
     else if (this.#wanted !== undefined) this.#attempt(this.#wanted, now);
-    else this.#inquire(now);
+    else {
+      this.#retryAt = Number.POSITIVE_INFINITY;
+      if (this.#isLearning) this.#inquire(now);
+      this.start(now);
+    }
   }
 
-  receive(from: NodeId, { body, quorums }: SynodMessage, now: number): void {
+  receive(from: NodeId, { body, quorums, charter = "" }: SynodMessage, now: number): void {
     // If nodes have different options, their quorums might not intersect, and two values could be chosen.
     if (quorums !== this.#quorums) return this.#options.ignored?.(from, quorums);
     if (body === undefined) return;
@@ -117,11 +161,11 @@ export class SynodCore implements Core<SynodMessage, SynodRecord, ChosenEffect> 
     }
     switch (body.$case) {
       case "prepare":
-        return this.#onPrepare(from, body.value);
+        return this.#admit(from, charter) ? this.#onPrepare(from, body.value) : undefined;
       case "promise":
         return this.#onPromise(from, body.value.ballot, body.value.accepted);
       case "accept":
-        return this.#onAccept(from, body.value);
+        return this.#admit(from, charter) ? this.#onAccept(from, body.value) : undefined;
       case "accepted":
         return this.#onAccepted(from, body.value);
       case "refused":
@@ -132,6 +176,11 @@ export class SynodCore implements Core<SynodMessage, SynodRecord, ChosenEffect> 
         return this.#choose(body.value);
       case "suggest":
         return this.propose(body.value, now);
+      case "rollCall":
+        this.#onStanding(from, body.value, now);
+        return this.#sendStanding(from);
+      case "standing":
+        return this.#onStanding(from, body.value, now);
     }
   }
 
@@ -141,10 +190,69 @@ export class SynodCore implements Core<SynodMessage, SynodRecord, ChosenEffect> 
     return effects;
   }
 
+  // The charter.
+
+  get #seeksCharter(): boolean {
+    return this.#isAcceptor && !this.#seat.isBound && this.#chosen === undefined;
+  }
+
+  get #standing(): Standing {
+    const { mark, charter, isBound } = this.#seat;
+    if (!this.#isAcceptor) return { mark: 0, charter: "", isBound: false, heard: "", hasAccepted: false };
+    if (isBound) return { mark, charter, isBound, heard: "", hasAccepted: false };
+    return {
+      mark,
+      charter,
+      isBound,
+      heard: this.#roll.heard,
+      hasAccepted: this.#acceptor.accepted !== undefined,
+    };
+  }
+
+  #callRoll(): void {
+    for (const to of this.#options.acceptors) this.#send(to, { $case: "rollCall", value: this.#standing });
+  }
+
+  #sendStanding(to: NodeId): void {
+    if (this.#isAcceptor) this.#send(to, { $case: "standing", value: this.#standing });
+  }
+
+  #onStanding(from: NodeId, standing: Standing, now: number): void {
+    if (standing.mark === 0) return;
+    const before = this.#roll.heard;
+    this.#roll.note(from, standing);
+    this.#review(now);
+    const marks = this.#roll.heard;
+    if (marks === before || !this.#seeksCharter || this.#roll.hasBegun) return;
+    this.#callRoll();
+    this.#effects.push({ type: "ask-peers", marks });
+  }
+
+  #review(now: number): void {
+    const roll = this.#roll;
+    const charter = roll.viable ?? (roll.heard === this.#unopposed ? roll.founded : undefined);
+    if (charter === undefined) return;
+    if (this.#seeksCharter) {
+      this.#seat = { ...this.#seat, charter, isBound: true };
+      this.#attempts = 0;
+      const value = this.#standing;
+      this.#persist(this.#options.acceptors.map((to) => this.#message(to, { $case: "standing", value })));
+    }
+    if (this.#wanted !== undefined && this.#charter === "") this.#attempt(this.#wanted, now);
+  }
+
   // The acceptor.
 
+  /** Binds this folder to a charter under which it votes. The binding is stored with the vote. */
+  #admit(from: NodeId, charter: string): boolean {
+    const { acceptors, id } = this.#options;
+    const votes = this.#isAcceptor && votesUnder(charter, acceptors, id, this.#seat);
+    if (votes) this.#seat = { ...this.#seat, charter, isBound: true };
+    else this.#sendStanding(from);
+    return votes;
+  }
+
   #onPrepare(from: NodeId, ballot: Ballot): void {
-    if (!this.#isAcceptor) return;
     this.#seen = later(this.#seen, ballot);
     const next = promise(this.#acceptor, ballot);
     if (next === undefined) return this.#refuse(from);
@@ -154,7 +262,7 @@ export class SynodCore implements Core<SynodMessage, SynodRecord, ChosenEffect> 
   }
 
   #onAccept(from: NodeId, proposal: Proposal): void {
-    if (!this.#isAcceptor || proposal.ballot === undefined) return;
+    if (proposal.ballot === undefined) return;
     this.#seen = later(this.#seen, proposal.ballot);
     const next = accept(this.#acceptor, acceptedOf(proposal));
     if (next === undefined) return this.#refuse(from);
@@ -177,20 +285,26 @@ export class SynodCore implements Core<SynodMessage, SynodRecord, ChosenEffect> 
 
   #attempt(value: Uint8Array, now: number): void {
     const { id, life, acceptors } = this.#options;
+    const charter = this.#roll.viable ?? (this.#seat.isBound ? this.#seat.charter : "");
+    this.#charter = charter;
+    this.#proposer = undefined;
+    this.#wait(now);
+    if (charter === "") return this.#callRoll();
     const ballot = ballotAfter(this.#seen, id, life);
     this.#seen = ballot;
     this.#proposer = begin(ballot, value);
-    for (const to of acceptors) this.#send(to, { $case: "prepare", value: ballot });
-    this.#wait(now);
+    for (const to of acceptors) this.#send(to, { $case: "prepare", value: ballot }, charter);
   }
 
   #onPromise(from: NodeId, ballot: Ballot | undefined, accepted: Proposal | undefined): void {
     const before = this.#proposer;
     if (before === undefined || ballot === undefined) return;
-    const after = promised(before, from, ballot, accepted && acceptedOf(accepted), this.#options.quorums);
+    const { acceptors, quorums } = this.#options;
+    const prepare = this.#charter!.endsWith(asksAll) ? acceptors.length : quorums.prepare;
+    const after = promised(before, from, ballot, accepted && acceptedOf(accepted), { ...quorums, prepare });
     this.#proposer = after;
     if (before.proposal !== undefined || after.proposal === undefined) return;
-    for (const to of this.#options.acceptors) this.#send(to, { $case: "accept", value: after.proposal });
+    for (const to of acceptors) this.#send(to, { $case: "accept", value: after.proposal }, this.#charter);
   }
 
   /** Two proposers could keep outbidding each other, so each waits for a random time before its next attempt. */
@@ -238,7 +352,13 @@ export class SynodCore implements Core<SynodMessage, SynodRecord, ChosenEffect> 
 
   #persist(whenDurable: readonly SynodEffect[]): void {
     const { promised: ballot, accepted } = this.#acceptor;
-    const record = { promised: ballot, accepted, chosen: this.#chosen, lives: this.#options.lives };
+    const record = {
+      promised: ballot,
+      accepted,
+      chosen: this.#chosen,
+      lives: this.#options.lives,
+      seat: this.#seat,
+    };
     this.#effects.push({ type: "persist", records: [record], whenDurable });
   }
 
@@ -246,8 +366,8 @@ export class SynodCore implements Core<SynodMessage, SynodRecord, ChosenEffect> 
     return { type: "send", to, message: { body, quorums: this.#quorums } };
   }
 
-  #send(to: NodeId, body: NonNullable<SynodMessage["body"]>): void {
-    this.#effects.push(this.#message(to, body));
+  #send(to: NodeId, body: NonNullable<SynodMessage["body"]>, charter?: string): void {
+    this.#effects.push({ type: "send", to, message: { body, quorums: this.#quorums, charter } });
   }
 }
 
@@ -255,7 +375,7 @@ export function quorumsText(acceptors: readonly NodeId[], { prepare, accept }: Q
   return `${[...acceptors].sort().join()}/${prepare}/${accept}`;
 }
 
-const asks: ReadonlySet<string> = new Set(["prepare", "accept", "inquire", "suggest"]);
+const asks: ReadonlySet<string> = new Set(["prepare", "accept", "inquire", "suggest", "rollCall"]);
 
 /** Every proposal in a message has a ballot, although the generated type allows it to be missing. */
 function acceptedOf({ ballot = noBallot, value }: Proposal): { ballot: Ballot; value: Uint8Array } {
