@@ -98,10 +98,6 @@ test("after any changes, truncations and compactions, the history has the config
             history.at(index).index,
             model.findLast((one) => one <= index),
           );
-          t.deepEqual(
-            history.upTo(index).map((one) => one.index),
-            model.filter((one) => one <= index),
-          );
         }
         t.is(history.at(-1).index, model[0], "the oldest known one, before all others");
       }

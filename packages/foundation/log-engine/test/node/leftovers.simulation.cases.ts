@@ -142,6 +142,9 @@ test("a group can be opened again after it has failed to start, was closed, or w
 
 test("groups that were closed, or could not read their disk, leave no channel, listener or timer", async (t) => {
   const left = await run(async ({ host, sleep }) => {
+    // The host's register has a listener of its own from its first use on.
+    await host.register.list("other", []);
+    const before = getEventListeners(host.failed, "abort").length;
     const timers = watchTimers(host.clock);
     host.disk.list = () => Promise.reject(new RangeError("no disk"));
     const failed = await codeOf(openGroups(host, groupsParts));
@@ -151,7 +154,7 @@ test("groups that were closed, or could not read their disk, leave no channel, l
       await groups.open("g", {});
     }
     await sleep(10);
-    return [failed === "done", timers.size, getEventListeners(host.failed, "abort").length];
+    return [failed === "done", timers.size, getEventListeners(host.failed, "abort").length - before];
   });
   t.deepEqual(left, [false, 0, 0]);
 });

@@ -180,7 +180,8 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
         group,
         electionTimeoutMs,
         () => this.inspect().members.voters,
-        () => this.#removal.text ?? this.#obstacle(),
+        () => this.#removal.text,
+        () => this.#obstacle(),
       );
     const channel = this.#removal.overhear(this.#noLeaderWarning?.overhear(opened.channel) ?? opened.channel);
     const stopHints = host.transport.onUnreachable?.((peer) => {
@@ -229,7 +230,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   #obstacle(): string | undefined {
     const { log, obstacle } = this.inspect();
     const ofHost = log.lastIndex === 0 ? this.#host.foundingObstacle?.() : undefined;
-    return ofHost ?? (obstacle && `Group "${this.#group}" has no leader. ${obstacle}`);
+    return ofHost ?? obstacle;
   }
 
   readonly #explain = (error: unknown): never => {
@@ -497,13 +498,13 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       case "adopted-itself":
         return this.#warnOfFolder(what, adoptedItselfWarning(group, host.id));
       case "waits":
-        return this.#noLeaderWarning ? undefined : this.#warnOfFolder(what, this.#obstacle());
+        if (this.#noLeaderWarning || this.#obstacle() === undefined) return;
+        return this.#warnOfFolder(what, `Group "${group}" has no leader. ${this.#obstacle()}`);
     }
   }
 
   /** What happens to a folder happens to all groups of a host with many. */
-  #warnOfFolder(what: Notice, text: string | undefined): void {
-    if (text === undefined) return;
+  #warnOfFolder(what: Notice, text: string): void {
     if (this.#noLeaderWarning) this.#host.warn(text, { group: this.#group });
     else warnForAll(this.#host, what, text);
   }

@@ -13,19 +13,22 @@ export class NoLeaderWarning {
   readonly #patienceMs: number;
   readonly #voters: () => readonly NodeId[];
   readonly #reason: () => string | undefined;
+  readonly #obstacle: () => string | undefined;
   readonly #heard: Set<NodeId> = new Set();
   /** Set while there is no leader. */
   #cancel: Cancel | undefined;
   #isStopped = false;
 
-  /** `reason` returns the warning if the cause is known. */
+  /** `reason` replaces the whole warning, and `obstacle` its guess at the cause. */
   constructor(
     host: Omit<Host, "epoch">,
     group: string,
     electionTimeoutMs: number,
     voters: () => readonly NodeId[],
     reason: () => string | undefined = () => undefined,
+    obstacle: () => string | undefined = () => undefined,
   ) {
+    this.#obstacle = obstacle;
     this.#reason = reason;
     this.#host = host;
     this.#group = group;
@@ -61,10 +64,11 @@ export class NoLeaderWarning {
     if (!voters.includes(id)) return;
     const silent = voters.filter((voter) => voter !== id && !this.#heard.has(voter));
     const who = silent.length > 0 ? `hears nothing from ${silent.join(", ")}` : "hears all others";
-    this.#host.warn(
-      this.#reason() ??
-        `Group "${this.#group}" has had no leader for ${this.#patienceMs / 1_000} s. Most of ${voters.join(", ")} must agree on one, and ${id} ${who}. Are they up, with this group open, and are their addresses right?`,
-    );
+    const cause =
+      this.#obstacle() ??
+      `Most of ${voters.join(", ")} must agree on one, and ${id} ${who}. Are they up, with this group open, and are their addresses right?`;
+    const text = `Group "${this.#group}" has had no leader for ${this.#patienceMs / 1_000} s. ${cause}`;
+    this.#host.warn(this.#reason() ?? text);
   }
 
   /** Stops the warnings for good, even if the member only learns later that there is no leader. */

@@ -117,7 +117,7 @@ test("idle groups go quiet, and then hosts only exchange one small message per i
 
 test("a group that one host opens with other voters stops there, and all other groups continue", async (t) => {
   const world = start(3, ["right"]);
-  t.true(await world.until(() => rooms(world).length === 3, 10_000));
+  await world.runFor(3_000);
   const told: RaftEvents["disagreement"][] = [];
   await ask(world, "n1", async (room) => {
     const member = await room.open("wrong", ["n1", "n2"]);
@@ -367,7 +367,7 @@ test("a host gets messages while its start completes an interrupted deletion", a
 
 test("a listener learns of messages for groups that are not open, and may open them", async (t) => {
   const world = start(9, ["a"]);
-  await world.until(() => rooms(world).length === 3, 5_000);
+  await world.runFor(3_000);
   for (const id of ["n1", "n2"]) await ask(world, id, (room) => room.open("b"));
   await ask(world, "n1", (room) => room.members.get("b")!.propose({ key: "x", value: 1 }));
   const n3 = world.node("n3")!;

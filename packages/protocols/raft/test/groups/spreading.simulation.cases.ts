@@ -204,12 +204,10 @@ test.serial("each host warns once of unequal priorities, and changeMembers ends 
   t.deepEqual(elected, []);
 });
 
-test.serial("a host warns once of a voter that does not count in its groups", async (t) => {
+test.serial("a first voter that is opened with no voters gets its votes without a call", async (t) => {
   const votersOf = (id, ids) => (id === "n3" ? [] : ids);
   const { world, warnings } = await hosts(3, () => ({ n1: 1 }), { votersOf });
   await world.runFor(30_000);
-  t.is(warnings.length, 1);
-  t.regex(warnings[0], /^n1: n3 is a voter.*does not count.*addVoter\("n3"\)/);
-  await world.call("n1", ({ members }) => members[0].addVoter("n3"));
+  t.deepEqual([warnings, world.node("n3").members[0].status().voters], [[], ["n1", "n2", "n3"]]);
   t.false(world.node("n3").members[0].inspect().isUnconfirmed);
 });

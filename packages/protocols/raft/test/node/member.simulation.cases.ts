@@ -267,26 +267,14 @@ test("a member suggests the address of each other member, and an invalid one hid
   t.is(members.length, 1);
 });
 
-test("the operator hears of each old node once, and of what keeps a restored member waiting", async (t) => {
+test("the operator hears of each old node once, and of a lost disk", async (t) => {
   const { world, ask, cause } = await led();
   const lost = await ask("n2", (member) => eventsOf(member, "lost-disk"));
-  const old = (to) => ({ type: "stranger", to, isFromBeforeRecovery: true });
-  const waiting = (silent, unsure) => ({ type: "stranger", to: "n2", waits: { silent, unsure } });
-  await cause(
-    "n2",
-    old("x"),
-    old("y"),
-    old("x"),
-    waiting(["n1"], ["n3"]),
-    waiting([], ["n3"]),
-    waiting([], []),
-  );
-  await cause("n2", { type: "stranger", to: "n3" });
+  const old = (peer) => ({ type: "notice", what: "before-recovery", peer });
+  await cause("n2", old("x"), old("y"), old("x"), { type: "notice", what: "lost-disk", peer: "n3" });
   t.deepEqual(
-    world
-      .node("n2")
-      .warnings.map((text) => /refuses \w+|Start n1|n3 is a copy as well|not elected/.exec(text)[0]),
-    ["refuses x", "refuses y", "Start n1", "n3 is a copy as well", "not elected"],
+    world.node("n2").warnings.map((text) => /refuses \w+/.exec(text)[0]),
+    ["refuses x", "refuses y"],
   );
   t.like(lost, [{ member: "n3", error: { name: "LostDiskError" } }]);
 });

@@ -116,7 +116,7 @@ test("after a recovery, a member with lost commands stops, and joins once it is 
   t.is(await g.read("n2"), "one,two");
 });
 
-test("a wiped witness, and one that is ahead of all backups, get advice that works", async (t) => {
+test("a wiped witness gets its vote back, and one that is ahead of all backups does not block their adoption", async (t) => {
   const g = scene(createRaft, { voters: () => all, options: { witness: "n3" } });
   const copies = {};
   for (const id of all) {
@@ -129,10 +129,15 @@ test("a wiped witness, and one that is ahead of all backups, get advice that wor
     "n3",
     (member) => new Promise((resolve) => member.on("lost-disk", resolve)),
   );
-  t.regex(error.message, /addWitness/);
+  t.regex(error.message, /gets its vote back/);
+  t.true(await g.world.until(() => !g.world.node("n3").status().lostDiskSeenBy, 10_000));
   await g.restart(all, (id) => g.world.restore(id, copies[id]));
-  t.true(
-    await g.world.until(() => /witness n3 is ahead of all.*recoverQuorum/.test(g.warnings.join()), 60_000),
+  t.true(await g.world.until(() => /adoptFolder/.test(g.warnings.join()), 60_000));
+  await g.restart(all, (id) => g.world.adopt(id));
+  await g.write("n1", "after");
+  t.deepEqual(
+    g.world.failures.filter(({ node }) => node !== "n3"),
+    [],
   );
 });
 
