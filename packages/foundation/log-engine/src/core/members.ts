@@ -10,7 +10,7 @@ export interface Folder {
   readonly isOriginal: boolean;
 }
 
-/** In place of a mark: `recoverQuorum` has named a voter whose folder it could not know. */
+/** In place of a mark: `recoverQuorum` has named a voter whose folder it cannot know. */
 export const anyFolder = -1;
 
 /** A configuration with its index in the log, and the ids of its members. */

@@ -1,5 +1,6 @@
 import type { NodeId } from "@coterie/host";
-import { type Entry, EntryKind, sizeOf } from "@coterie/log-engine";
+import { type Entry, EntryKind, type Members, sizeOf } from "@coterie/log-engine";
+import { anyFolder } from "@coterie/log-engine/internal";
 import { restartElectionTimer } from "./election/election-timeout.ts";
 import { transferToPreferred } from "./election/preferred-leader.ts";
 import { firstEntry } from "./folders/charter.ts";
@@ -68,9 +69,12 @@ export function mayCampaign(s: ReplicationState): boolean {
   if (s.options.isWitness || s.members.isWitness(s.id) || isObstructed(s)) return false;
   // After a restart, the commit index may lie before the configuration that made this node a voter.
   const indexes = [s.commit, Math.max(s.commit, s.members.index - 1)];
-  return [s.members, ...indexes.map((index) => s.history.at(index))].some(
-    (members) => members.counts(s.id, s.folder, false) || members.counts(s.id, s.folder, true),
-  );
+  // After a recovery, any folder may vote for the other voters, so only the survivor may lead until it has listed them.
+  const lists = (members: Members): boolean =>
+    members.markOf(s.id) !== anyFolder &&
+    (members.counts(s.id, s.folder, false) || members.counts(s.id, s.folder, true));
+  if (s.members.markOf(s.id) === anyFolder) return false;
+  return lists(s.members) || indexes.some((index) => lists(s.history.at(index)));
 }
 
 /** Called when a quorum has voted for this node: it now leads its term. */

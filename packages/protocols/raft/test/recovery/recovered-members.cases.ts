@@ -76,7 +76,7 @@ test("a recovery keeps the addresses, the log's time and the marks, and drops th
     const expected = members("ab", "", "", { firstMembers: `a, b, c; recovered in term ${term}` });
     expected.voters.push({ id: "x", address: "", mark: -1 });
     expected.voters[0].mark = 5;
-    if (before.learners.length > 0) expected.voters[1].mark = -1;
+    expected.voters[1].mark = -1;
     t.deepEqual(after, Configuration.decode(Configuration.encode(expected).finish()));
     t.like(recovered.log.last, { index: 2, term, time: 77 });
     t.like(HardState.decode(recovered.state), { term, vote: "", folder: { mark: 5, isOriginal: true } });

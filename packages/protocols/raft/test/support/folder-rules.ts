@@ -1,7 +1,9 @@
 // The four rules of folders, on cores without a host.
+import { Configuration, EntryKind } from "@coterie/log-engine";
 import test from "ava";
 import { commands } from "./cores.ts";
 import { RunningCores, voters } from "./running-cores.ts";
+import { entry } from "./single-messages.ts";
 
 const abc = ["a", "b", "c"];
 const logs = (cores) => [...cores.members.values()].map((member) => commands(member).join());
@@ -243,6 +245,34 @@ export function testFolderRules(name, Core) {
       );
     },
   );
+
+  scene("a new history does not take the id of a lost one, whose heartbeat comes late", (t) => {
+    const cores = group().put("a", "1");
+    const { historyId } = cores.get("a").is;
+    const late = cores.sent.findLast((e) => e.to === "b" && kindOf(e) === "heartbeat");
+    for (const id of abc) cores.replaceDisk(id);
+    cores.receive(late);
+    cores.restart("b");
+    t.not(cores.run(1_000).start("b").leader.is.historyId, historyId);
+  });
+
+  scene("after a recovery, only the survivor leads until it has listed the other voters' folders", (t) => {
+    const cores = group();
+    const marks = [cores.get("a").is.folder.mark, -1, -1];
+    const named = voters(...abc).map((voter, i) => ({ ...voter, mark: marks[i] }));
+    const data = Configuration.encode({ voters: named, outgoing: [], learners: [] }).finish();
+    const value = entry(2, 2 ** 20, { kind: EntryKind.CONFIGURATION, data });
+    for (const id of "ab") {
+      cores.get(id).journal.push({ record: { $case: "entry", value } });
+      cores.restart(id);
+    }
+    cores.replaceDisk("c");
+    cores.down = new Set(["a"]);
+    t.is(cores.run(5_000).leader, undefined);
+    cores.down = new Set(["b"]);
+    const { members } = cores.run(5_000).leader.is;
+    t.deepEqual([members.markOf("b"), members.markOf("c")], [0, cores.get("c").is.folder.mark]);
+  });
 
   scene("a stray leader stops no member, not even while the group has no leader", (t) => {
     const [cores, stray] = [group(), coresOf(["d"]).start("d")];

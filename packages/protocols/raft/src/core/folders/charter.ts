@@ -115,6 +115,8 @@ function dropLog(s: ReplicationState): void {
 /** The data of the first entry. A group without a charter draws its id here. */
 export function firstEntry(s: ReplicationState): Uint8Array | undefined {
   if (s.charter?.isOpen === false) holdCharter(s, undefined);
+  // A late message of a lost history may have left its id.
+  if (s.groupId !== undefined) learnHistory(s, { charterId: s.charter?.charter?.groupId });
   return s.options.founding?.firstEntry(s.charter?.charter?.groupId ?? s.random.between(2, 2 ** 31 - 1));
 }
 

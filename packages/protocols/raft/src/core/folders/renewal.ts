@@ -1,5 +1,6 @@
 import type { NodeId } from "@coterie/host";
-import { appendConfiguration } from "../membership/membership-changes.ts";
+import { anyFolder } from "@coterie/log-engine/internal";
+import { appendConfiguration, areEnough } from "../membership/membership-changes.ts";
 import type { ReplicationState } from "../replication-state.ts";
 import { folderOf, reachedByFolders } from "./counting.ts";
 
@@ -24,9 +25,14 @@ export function renewMarks(s: ReplicationState): void {
   // The leader's own mark can wait for theirs.
   if (ready.length === 0 && others.length > 0) return;
   const { configuration } = members;
-  const voters = configuration.voters.map((voter) =>
-    voter.id === s.id || ready.includes(voter.id) ? { ...voter, mark: folderOf(s, voter.id)!.mark } : voter,
-  );
+  const renewed = [s.id, ...ready];
+  // After a recovery, the first renewal ends all marks that stand for any folder.
+  const isOpen = members.voters.some((id) => members.markOf(id) === anyFolder);
+  if (isOpen && !areEnough(configuration.voters, members.commitQuorum ?? 0, renewed)) return;
+  const voters = configuration.voters.map((voter) => {
+    if (renewed.includes(voter.id)) return { ...voter, mark: folderOf(s, voter.id)!.mark };
+    return voter.mark === anyFolder ? { ...voter, mark: 0 } : voter;
+  });
   const { voters: outgoing, commitQuorum: outgoingCommitQuorum } = configuration;
   appendConfiguration(s, {
     ...configuration,

@@ -86,7 +86,8 @@ function canEverDecide(s: ReplicationState, voters: readonly Member[], commitQuo
   return !s.options.marksFolder || areEnough(voters, commitQuorum, ids);
 }
 
-function areEnough(voters: readonly Member[], commitQuorum: number, ids: readonly NodeId[]): boolean {
+/** Whether these of the voters can both elect a leader and commit. */
+export function areEnough(voters: readonly Member[], commitQuorum: number, ids: readonly NodeId[]): boolean {
   const quorum = commitQuorum ? { commitQuorum } : {};
   const members = new Members(0, { voters: [...voters], outgoing: [], learners: [], ...quorum });
   // A commit quorum may be larger than a majority. If it exceeds the number of voters, `changeMembers` refuses the change.

@@ -4,14 +4,12 @@ import {
   Configuration,
   EntryKind,
   type JournalRecord,
-  Members,
   type Protocol,
   type RecoveredLog,
 } from "@coterie/log-engine";
 import { anyFolder, groupsFolder, inStoredGroup, type StoredGroup } from "@coterie/log-engine/internal";
 import { type Disk, openJournal } from "@coterie/storage";
 import { withoutRecovery, withRecovery } from "../../core/fingerprint.ts";
-import { firstMembers } from "../../core/folders/charter.ts";
 import { plainFolder } from "../../core/folders/own-folder.ts";
 import { storedVoteIn } from "../../core/replication-state.ts";
 import { HardState } from "../../gen/leader.ts";
@@ -122,7 +120,7 @@ function termFor(id: NodeId, term: number, step = 1): number {
 
 /** The entry that an elected leader of `term` would have appended: the new configuration, at the end of the log. */
 function forced(
-  { log, replaced, snapshot, state, configurations, configurationIndex }: RecoveredLog,
+  { log, replaced, snapshot, state }: RecoveredLog,
   term: number,
   survivor: NodeId,
   voters: readonly NodeId[],
@@ -134,15 +132,7 @@ function forced(
   const stored = HardState.decode(state ?? new Uint8Array());
   // No configuration has listed a mark that equals this term.
   const own = stored.folder ?? folderOfBirth(stored, { ...plainFolder, mark: term, isOriginal: false });
-  const latest = new Members(0, before);
-  const isFirst = configurations.length === 0 && configurationIndex === 0 && stored.charter !== undefined;
-  const listed = isFirst ? firstMembers(latest, stored.charter) : latest;
-  const markOf = (id: NodeId): number | undefined =>
-    id === survivor
-      ? own.mark
-      : listed.isVoter(id) && listed.markOf(id) !== 0
-        ? listed.markOf(id)
-        : anyFolder;
+  const markOf = (id: NodeId): number => (id === survivor ? own.mark : anyFolder);
   const members = voters.map((id) => ({ id, address: known.get(id)?.address ?? "", mark: markOf(id) }));
   const data = Configuration.encode({
     voters: members,
