@@ -1,4 +1,4 @@
-// What the three scripts share: their arguments, their temporary folder, and the processes of each release.
+// What the scripts share: their arguments, their temporary folder, and the processes of each release.
 import assert from "node:assert/strict";
 import { fork } from "node:child_process";
 import { hash } from "node:crypto";
@@ -24,7 +24,7 @@ export interface Process<Program extends Calls> extends AsyncDisposable {
 
 const { values } = parseArgs({ options: { from: { type: "string" }, only: { type: "string" } } });
 const { from } = values;
-/** Selects the programs of `behavior` by a part of their title. */
+/** Selects the programs of `behavior` and the scenes of `folders` by a part of their title. */
 export const only: string = values.only ?? "";
 // Without this check, a wrong path would compare today's packages with themselves.
 if (!from || !packageFolders(resolve(root, from)).has("cluster")) {
@@ -33,7 +33,7 @@ if (!from || !packageFolders(resolve(root, from)).has("cluster")) {
 }
 export const checkouts: Record<Release, string> = { last: resolve(root, from), today: root };
 const callMsMax = 180_000;
-const env: NodeJS.ProcessEnv = {
+export const env: NodeJS.ProcessEnv = {
   // A variable such as COTERIE_URL would send the load to a real cluster.
   ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("COTERIE_"))),
   NODE_COMPILE_CACHE: join(root, "node_modules/.cache/compiled"),
@@ -69,17 +69,20 @@ export async function start<Program extends Calls>(
   await once(child, "message");
   child.on("message", (reply: Reply) => child.emit(`reply ${reply.number}`, reply));
   let calls = 0;
+  const killed = new AbortController();
   return {
     async call(name, ...args): Promise<never> {
+      killed.signal.throwIfAborted();
       const number = ++calls;
       using _limit = setTimeout(() => assert.fail(`${title} hangs in ${name}`), callMsMax);
       child.send({ number, name, args } satisfies Request);
-      const [{ value, error }] = (await once(child, `reply ${number}`)) as [Reply];
+      const [{ value, error }] = (await once(child, `reply ${number}`, { signal: killed.signal })) as [Reply];
       if (error) throw Object.assign(new Error(`${title}, ${name}: ${error.text}`), { code: error.code });
       return value as never;
     },
     output: () => readFileSync(logFile, "utf8"),
     async [Symbol.asyncDispose]() {
+      killed.abort();
       if (child.kill("SIGKILL")) await once(child, "exit");
     },
   };

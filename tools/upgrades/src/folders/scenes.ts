@@ -1,0 +1,135 @@
+import assert from "node:assert/strict";
+import { adoptFolder } from "@coterie/host";
+import { freePort, until } from "@coterie/test-support";
+import type { Release } from "../trial.ts";
+import { type Group, ids, patienceMs } from "./group.ts";
+
+/** Matches an error that names this node as missing. */
+const naming = (id: string): RegExp => new RegExp(`(waits for|from) ${id}\\b`);
+
+async function found(group: Group, release: Release): Promise<void> {
+  await group.start(release);
+  await group.ready();
+  await group.write("a", 100);
+  await group.check();
+}
+
+/** Under the last release, `c` gets an empty folder and catches up, but the operator does not call `addVoter`. */
+async function leaveUnconfirmed(group: Group): Promise<void> {
+  await group.empty("c");
+  await group.start("last", ["c"], { voters: [] });
+  await group.ready(["a", "b"]);
+  await group.write("a", 10);
+  await group.check();
+  await until(async () => (await group.node("c").call("status")).lostDiskSeenBy, patienceMs);
+}
+
+/** Checks that `a` stops, and that the others have none of its later writes. */
+async function checkRefused(group: Group, others: string[], stray: string): Promise<void> {
+  await until(() => group.node("a").call("failure"), patienceMs);
+  await group.ready(others);
+  await group.write(others[0]!);
+  assert(!(await group.check(others)).includes(stray));
+}
+
+export const scenes: Record<string, (group: Group) => Promise<void>> = {
+  async "rolling update"(group) {
+    await found(group, "today");
+    {
+      await using _load = group.load();
+      for (const id of ids) {
+        await group.empty(id);
+        await group.start("today", [id]);
+        await group.ready([id]);
+      }
+      const { size } = group.acknowledged;
+      await until(() => group.acknowledged.size > size + 10, patienceMs);
+    }
+    await group.checkVotes();
+  },
+
+  async "restore and adopt"(group) {
+    await found(group, "today");
+    // The lowest id has the oldest backup, which must not win.
+    await group.backUp("a");
+    await group.ready(["b", "c"]);
+    await group.write("b", 10);
+    for (const id of ["b", "c"]) await group.backUp(id);
+    const saved = new Map(group.acknowledged);
+    await group.start("today");
+    await group.ready();
+    await group.write("a", 10);
+    const abandoned = await group.node("a").call("status");
+
+    for (const id of ids) await group.restore(id);
+    group.acknowledged = saved;
+    await group.start("today");
+    await group.checkWaiting(ids, /adoptFolder/);
+    await group.kill();
+    for (const id of ["a", "b"]) await adoptFolder(group.folderOf(id));
+    await group.start("today");
+    await group.checkWaiting(ids, /adoptFolder/);
+    await group.kill(["c"]);
+    await adoptFolder(group.folderOf("c"));
+    await group.start("today", ["c"]);
+    await group.ready();
+    assert((await group.check()).every((item, at) => saved.get(item) === at || at >= saved.size));
+    assert((await group.node("a").call("status")).term > abandoned.term, "A term was used again.");
+    await group.checkVotes();
+  },
+
+  async "upgrade with a voter down"(group) {
+    await found(group, "last");
+    await group.kill();
+    await group.start("today", ["a", "b"]);
+    await group.ready(["a", "b"]);
+    await group.write("b", 100);
+    await group.start("today", ["c"]);
+    await group.checkVotes();
+  },
+
+  async "upgrade with a voter unconfirmed"(group) {
+    await found(group, "last");
+    await leaveUnconfirmed(group);
+    await group.kill();
+    await group.start("today", ids, { voters: [] });
+    await group.checkVotes();
+  },
+
+  async "upgrade with one down and one unconfirmed"(group) {
+    await found(group, "last");
+    await leaveUnconfirmed(group);
+    await group.kill();
+    await group.start("today", ["b", "c"]);
+    await group.checkWaiting(["b", "c"], naming("a"));
+    await group.start("today", ["a"]);
+    await group.checkVotes();
+  },
+
+  async "upgrade of a refused history"(group) {
+    const alone = { voters: ["a"], addresses: { a: `tcp://127.0.0.1:${await freePort()}` } };
+    await group.start("last", ["a"], alone);
+    await group.write("a", 10);
+    await group.backUp("a");
+    await group.start("last", ids, { voters: [] });
+    for (const id of ["b", "c"]) await group.node("a").call("addVoter", id, group.addresses[id]!);
+    await group.write("b", 10);
+    // The backup goes on at an address that the later voters do not know, and its log gets longer than theirs.
+    await group.restore("a");
+    await group.start("last", ["a"], alone);
+    for (let i = 0; i < 40; i++) await group.node("a").call("append", `stray ${i}`, patienceMs);
+    await group.kill(["a"]);
+    await group.ready(["b", "c"]);
+    await group.start("last", ["a"], { voters: [] });
+    await checkRefused(group, ["b", "c"], "stray 0");
+
+    await group.kill();
+    await group.start("today", ["a", "b"], { voters: [] });
+    await group.checkWaiting(["b"], naming("c"));
+    await group.start("today", ["c"], { voters: [] });
+    await checkRefused(group, ["b", "c"], "stray 0");
+    await group.empty("a");
+    await group.start("today", ["a"], { voters: [] });
+    await group.checkVotes();
+  },
+};
