@@ -48,7 +48,7 @@ export async function quickStart(protocol: Protocol, label: string): Promise<voi
     for (const node of [0, 1]) run(node);
     const before = [0, 1].map((node) => outputOf(node).length);
     const news = (): string[] => before.map((length, node) => outputOf(node).slice(length));
-    const warning = new RegExp(`Warning.*(waits for|from) ${idOf(2)}`);
+    const warning = new RegExp(`Warning.*no answer from ${idOf(2)}`);
     await until(() => news().every((text) => warning.test(text)), patienceMs);
     assert.doesNotMatch(news().join(""), /^count/m);
   };

@@ -4,9 +4,6 @@ import { freePort, until } from "@coterie/test-support";
 import type { Release } from "../trial.ts";
 import { type Group, ids, patienceMs } from "./group.ts";
 
-/** Matches an error that names this node as missing. */
-const naming = (id: string): RegExp => new RegExp(`(waits for|from) ${id}\\b`);
-
 async function found(group: Group, release: Release): Promise<void> {
   await group.start(release);
   await group.ready();
@@ -68,7 +65,7 @@ export const scenes: Record<string, (group: Group) => Promise<void>> = {
     await group.kill();
     for (const id of ["a", "b"]) await adoptFolder(group.folderOf(id));
     await group.start("today");
-    await group.checkWaiting(ids, /adoptFolder/);
+    await Promise.all([group.checkWaiting(["a", "b"], / c .*adopt/), group.checkWaiting(["c"], /Timeout/)]);
     await group.kill(["c"]);
     await adoptFolder(group.folderOf("c"));
     await group.start("today", ["c"]);
@@ -101,7 +98,7 @@ export const scenes: Record<string, (group: Group) => Promise<void>> = {
     await leaveUnconfirmed(group);
     await group.kill();
     await group.start("today", ["b", "c"]);
-    await group.checkWaiting(["b", "c"], naming("a"));
+    await group.checkWaiting(["b", "c"], /no answer from a\b/);
     await group.start("today", ["a"]);
     await group.checkVotes();
   },
@@ -125,7 +122,7 @@ export const scenes: Record<string, (group: Group) => Promise<void>> = {
 
     await group.kill();
     await group.start("today", ["a", "b"], { voters: [] });
-    await group.checkWaiting(["b"], naming("c"));
+    await group.checkWaiting(["b"], /No leader/);
     await group.start("today", ["c"], { voters: [] });
     await checkRefused(group, ["b", "c"], "stray 0");
     await group.empty("a");
