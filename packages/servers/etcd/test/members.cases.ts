@@ -12,14 +12,12 @@ class Consensus {
   isBusy = false;
   isReady = true;
   membersIndex = 0;
-  /** The voters that have lost their disks. */
-  uncounted = [];
 
   status = () => {
     const { leader, voters, learners, membersIndex } = this;
     return { leader, voters, learners, membersIndex, commitIndex: 0, term: 3 };
   };
-  inspect = () => ({ members: {}, isUncounted: (id) => this.uncounted.includes(id) });
+  inspect = () => ({ members: {} });
   addLearner = async (id, address) => {
     if (this.isBusy) throw new Error("another change is in progress");
     this.learners = [...this.learners, id];
@@ -51,7 +49,7 @@ async function start(ids = ["a"], consensus = Object.assign(new Consensus(), { v
     addMaintenance(server.calls, server.backend, members);
     const told = [];
     for (const name of ["suggest", "connect"])
-      server.backend.host.transport[name] = (...values) => told.push([name, ...values].join(" "));
+      server.backend.host.transport[name] = (id, address) => told.push(`${name} ${id} ${address}`);
     const call = (path, request = {}) => cluster.outcomeOf(server.call(path, request, {}));
     const list = async () => {
       const { members: all } = await call("Cluster/MemberList");
@@ -307,29 +305,18 @@ test("a peer URL belongs to one member, and is free again when a recovery has dr
   t.deepEqual(consensus.learners, ["10.0.0.9-2380"]);
 });
 
-test("the leader notes a lost vote for its successors, until the member votes or a recovery has dropped it", async (t) => {
-  const { consensus, all, call, settle, list } = await start(["a", "b"]);
-  const wantedAfter = async (change) => {
-    Object.assign(consensus, change);
+test("a stored request to restore a vote promotes that learner, and adds no member that a recovery has dropped", async (t) => {
+  for (const [learners, role] of [
+    [[added], "voter"],
+    [[], "gone"],
+  ]) {
+    const { cluster, consensus, server, settle } = await start();
+    consensus.learners = learners;
+    const members = new Map([[added, { clientUrls: [], peerUrls: [url], wanted: "restore" }]]);
+    await cluster.outcomeOf(server.backend.updateShared((shared) => ({ ...shared, members })));
     await settle();
-    await all[1].server.backend.catchUp();
-    return all[1].server.backend.shared.members.get(added).wanted;
-  };
-  await call(...requests.addLearner);
-  t.is(await wantedAfter({ uncounted: [added] }), undefined, "a learner has no vote to lose");
-  const [voting, demoted] = [
-    { voters: ["a", "b", added], learners: [] },
-    { voters: ["a", "b"], learners: [added] },
-  ];
-  t.is(await wantedAfter(voting), "restore");
-  t.is(await wantedAfter({ ...demoted, uncounted: [], leader: "b", isReady: false }), "restore");
-  t.true((await list()).includes(`${ID} false ${url}`));
-  t.regex(await call(...requests.promote), /in sync with leader/);
-  t.is(await wantedAfter({}), "restore");
-  t.is(await wantedAfter(voting), undefined);
-  t.is(await wantedAfter({ uncounted: [added] }), "restore");
-  t.is(await wantedAfter({ voters: ["a", "b"] }), undefined);
-  t.is(roleOf(consensus), "gone");
+    t.deepEqual([roleOf(consensus), server.backend.shared.members.get(added).wanted], [role, undefined]);
+  }
 });
 
 test("a member announces what has changed since its last start, and keeps an address that was updated", async (t) => {

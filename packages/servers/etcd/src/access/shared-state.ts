@@ -24,7 +24,7 @@ export interface Alarm {
 export interface MemberRecord {
   readonly clientUrls: readonly string[];
   readonly peerUrls: readonly string[];
-  /** The requested membership change, which the leader carries out. The leader itself requests `restore` for a lost vote. */
+  /** The requested membership change, which the leader carries out. Only old records have `restore`: a voter was demoted. */
   readonly wanted?: "voter" | "learner" | "gone" | "restore" | undefined;
   /** The member's name, if it differs from its node id. */
   readonly name?: string | undefined;

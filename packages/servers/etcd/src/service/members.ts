@@ -138,8 +138,8 @@ export class Members implements Disposable {
     const given = this.#clientUrls[id];
     const { clientUrls = given ? [given] : [], peerUrls = [], wanted } = announced ?? {};
     const name = clientUrls.length > 0 ? (announced?.name ?? id) : "";
-    // A member that was added as a voter, or that has lost its disk, is listed as a voter while it catches up.
-    const willVote = wanted === "restore" || (wanted === "voter" && announced?.isLearner !== true);
+    // A member that was added as a voter is listed as a voter while it catches up.
+    const willVote = wanted === "voter" && announced?.isLearner !== true;
     return {
       ID: memberIdOf(id),
       name,
@@ -329,11 +329,11 @@ export class Members implements Disposable {
       timeoutOf: ({ type }) => (type === "promote" ? reconcileMs : undefined),
       addressOf: (id) => addressOf(this.#backend.shared.members.get(id)?.peerUrls[0]),
     };
-    const voters = (): string[] => this.#wanting("voter", "restore");
+    const voters = (): string[] => this.#wanting("voter");
     try {
       this.#votes = VoteKeeper.open(host, consensus, { ...policy, voters, group: consensus.status().group });
     } catch {
-      // Another server of this store has the keeper's channel, and restores lost votes.
+      // Another server of this store has the keeper's channel.
     }
     const reconciler = this.#votes ?? new Reconciler(consensus as never, policy);
     return repeat(host.clock, reconcileMs, () => {
@@ -355,7 +355,7 @@ export class Members implements Disposable {
       try {
         const address = addressOf(url)!;
         transport.suggest?.(id, address);
-        if (hasMoved) transport.connect(id, address);
+        if (hasMoved) transport.connect(id, address, { isDiscovered: true });
       } catch {
         // The transport cannot use this address, and keeps the previous one.
       }
@@ -376,19 +376,14 @@ export class Members implements Disposable {
     return { type: this.ids.includes(node) ? "promote" : "add", node };
   }
 
-  /**
-   * Ends a request that is fulfilled. For a voter whose vote does not count, requests `restore`: such a member becomes a learner
-   * for a while, and the next leader must be able to tell it from the operator's learners.
-   */
+  /** Ends a request that is fulfilled. */
   #reviewed(id: string, known: MemberRecord | undefined): MemberRecord | undefined {
-    const consensus = this.#consensus!;
-    const { role, voters, learners } = consensus.status();
+    const { role, voters, learners } = this.#consensus!.status();
     if (role !== "leader") return known;
     let wanted = known?.wanted;
     if (wanted === "gone") return this.ids.includes(id) ? known : undefined;
-    if (voters.includes(id)) wanted = consensus.inspect?.().isUncounted?.(id) ? "restore" : undefined;
-    // A recovery may have dropped a member that was waiting for its vote.
-    else if (wanted === (learners.includes(id) ? "learner" : "restore")) wanted = undefined;
+    if (voters.includes(id) || (wanted === "learner" && learners.includes(id))) wanted = undefined;
+    else if (wanted === "restore") wanted = learners.includes(id) ? "voter" : undefined;
     return wanted === known?.wanted ? known : { clientUrls: [], peerUrls: [], ...known, wanted };
   }
 
