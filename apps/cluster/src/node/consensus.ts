@@ -43,6 +43,8 @@ export const protocols = {
   },
 } as const;
 
+export type OpenLog = (typeof protocols)[ConsensusName]["open"];
+
 /** The path of a group in a node's folder. The channel between the group's members has the same name. */
 export const placeOf = (consensus: ConsensusName, group: string = groupName): string =>
   `${consensus}/${group}`;

@@ -1,6 +1,7 @@
 import type { Membership } from "@coterie/gossip";
 import type { Host } from "@coterie/host";
 import type { ServerExtension } from "../http/server.ts";
+import type { OpenLog } from "./consensus.ts";
 import type { Keys } from "./keys.ts";
 import type { NodeSettings } from "./settings.ts";
 
@@ -11,6 +12,8 @@ export interface NodeParts {
   readonly keys: Keys;
   /** Undefined if the node was started without seeds. */
   readonly gossip: Membership | undefined;
+  /** Opens a further group, for which the node's readiness then waits. */
+  readonly openLog: OpenLog;
 }
 
 /** Adds parts and routes to a node, which does not import them itself. */

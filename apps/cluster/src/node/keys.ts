@@ -1,5 +1,5 @@
 import type { Host } from "@coterie/host";
-import { type Consensus, type ConsensusStatus, hastenFirstElection } from "@coterie/log-engine";
+import { type Consensus, hastenFirstElection } from "@coterie/log-engine";
 import { type Group, type RunningNode, whyNotReady } from "@coterie/server-shell/internal";
 import { VoteKeeper } from "@coterie/service-blocks/internal";
 import type { StateMachine } from "@coterie/state-machine";
@@ -81,7 +81,7 @@ export async function openKeys(
   );
   let migration: StoreMigration | undefined;
   const open: OpenLog = async (on, { group, stateMachine }) => {
-    const options = { voters, pendingBytesMax, uncommittedBytesMax };
+    const options = { voters, needsAllFounders: node.needsAllFounders, pendingBytesMax, uncommittedBytesMax };
     const first = (): Promise<Consensus<Command, Result, Query, Result>> => {
       migration = new StoreMigration(machines[0]!, stateMachine as DrivenStore);
       // `StoreMigration` accepts the store's commands as well as its own commands.
@@ -114,10 +114,9 @@ export async function openKeys(
   const keeper = parts.use(VoteKeeper.open(host, log, { group: groupName })!);
   const votes = {
     get awaitsVote() {
-      const awaits = ({ lostDiskSeenBy, learners }: ConsensusStatus): boolean =>
-        lostDiskSeenBy !== undefined || learners.includes(host.id);
-      const followers = [...node.groups].filter(([name]) => name !== groupName);
-      return keeper.awaitsVote || followers.some(([, group]) => awaits(group.status()));
+      const awaits = (group: Group): boolean =>
+        group.inspect().isUnconfirmed || group.status().learners.includes(host.id);
+      return keeper.awaitsVote || [...node.groups.values()].some(awaits);
     },
   };
   // Only the first group: the leaders of the other groups should be spread over the nodes.

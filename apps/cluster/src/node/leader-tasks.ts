@@ -1,6 +1,6 @@
 import type { Clock, Host } from "@coterie/host";
 import type { Group } from "@coterie/server-shell/internal";
-import { Reconciler, uncountedVoter } from "@coterie/service-blocks/internal";
+import { Reconciler } from "@coterie/service-blocks/internal";
 import type { Logger } from "pino";
 
 const checkEveryMs = 1_000;
@@ -53,9 +53,7 @@ export function followMembers(
       const { voters, learners } = group.status();
       const wanted = followed.status().voters;
       const isSame = [...voters].sort().join() === [...wanted].sort().join() && learners.length === 0;
-      if (!isSame && wanted.length > 0) return { type: "voters", voters: wanted, learners: [] };
-      const lost = uncountedVoter(group, wanted, clock.now());
-      return lost === undefined ? undefined : { type: "restore", node: lost };
+      return isSame || wanted.length === 0 ? undefined : { type: "voters", voters: wanted, learners: [] };
     },
     ended: (_, error) =>
       error
@@ -63,11 +61,5 @@ export function followMembers(
         : logger.info({ group: name, voters: group.status().voters }, "members of a group changed"),
   });
   const onMembers = (listener: () => void): (() => void) => followed.on("members", listener);
-  // A listener replaces the group's own advice, which is to replace the member. Here the leader does that.
-  const stopReporting = group.on("lost-disk", () => logger.info({ group: name }, "waiting for a lost vote"));
-  const stopLeading = whileLeading(clock, group, onMembers, () => reconciler.step());
-  return () => {
-    stopReporting();
-    stopLeading();
-  };
+  return whileLeading(clock, group, onMembers, () => reconciler.step());
 }

@@ -5,9 +5,8 @@ import type { Logger } from "pino";
 import { listen } from "../http/bare.ts";
 import { createMetrics, type Metrics } from "../http/metrics.ts";
 import { createServer } from "../http/server.ts";
-import { checkStored, groupName } from "./consensus.ts";
+import { checkStored, groupName, protocols } from "./consensus.ts";
 import type { NodeExtension } from "./extension.ts";
-import { afterFirstGroup } from "./founding.ts";
 import { hostOptionsOf } from "./host.ts";
 import { openKeys } from "./keys.ts";
 import { openLocks } from "./locks.ts";
@@ -18,7 +17,7 @@ import { ReplicatedStore } from "./replicated-store.ts";
 import type { NodeSettings } from "./settings.ts";
 
 /**
- * Starts one node. `RunningNode` creates the host, guards the founding of the cluster, and repairs damaged files. Rejects if a
+ * Starts one node. `RunningNode` creates the host, and repairs damaged files. Rejects if a
  * part cannot be opened, after closing the parts that are already open.
  */
 export async function startNode(
@@ -31,7 +30,7 @@ export async function startNode(
   // @coterie/host: the clock, the disk, and the links of @coterie/transport to the other nodes. --keys encrypts the links.
   const host = await hostOptionsOf(settings, metrics.synced);
   const replicated = [settings.consensus, `${settings.consensus}-groups`];
-  const options = { host, group: groupName, replicated, recovery: "run coterie recover", signal };
+  const options = { host, group: groupName, replicated, command: "coterie", signal };
   return RunningNode.start(options, async (node) => {
     const voters = await node.founders(settings.voters);
     await openParts(node, { ...settings, voters }, logger, metrics, extension);
@@ -48,7 +47,7 @@ async function openParts(
 ): Promise<void> {
   const { cluster, consensus, directory, seeds } = settings;
   // @coterie/clocks: the extension wraps the host, so that the messages of the protocols below can carry vector clocks.
-  const host = afterFirstGroup(extension?.wrapHost(parts.host) ?? parts.host, parts, consensus);
+  const host = extension?.wrapHost(parts.host) ?? parts.host;
   await checkStored(host, consensus, directory);
 
   // @coterie/gossip: the other nodes' addresses and health. Disabled by --no-gossip, or if there are no --seeds.
@@ -71,7 +70,8 @@ async function openParts(
   metrics.watch(parts.groups, host);
 
   // @coterie/crdt, @coterie/commit and @coterie/hashing: the extension's shared text and bank.
-  const extended = extension && parts.use(await extension.open({ settings, host, keys, gossip }));
+  const openLog = parts.logs(protocols[consensus].open);
+  const extended = extension && parts.use(await extension.open({ settings, host, keys, gossip, openLog }));
 
   // The HTTP API serves the parts above.
   const server = createServer(new ReplicatedStore({ host, consensus, keys, mismatch }), {

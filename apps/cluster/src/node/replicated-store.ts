@@ -50,7 +50,7 @@ export interface NodeStatus extends Omit<MemberStatus, "voters" | "learners"> {
   readonly isMember: boolean;
   /** Whether a backup is being restored. Until the restore is complete, keys can be neither read nor written. */
   readonly isRestoring: boolean;
-  /** Advice about nodes that run another consensus protocol, if there are any. */
+  /** Why there is no leader, if that is known: nodes run another consensus protocol, or folders have no vote. */
   readonly advice?: string | undefined;
 }
 
@@ -173,7 +173,7 @@ export class ReplicatedStore {
       ...status,
       isMember: [...voters, ...learners].includes(status.id),
       isRestoring: this.#keys.migration.isRestoring,
-      advice: this.#parts.mismatch.advice,
+      advice: this.#parts.mismatch.advice ?? this.#keys.log.inspect().obstacle,
     };
   }
 

@@ -6,9 +6,8 @@ import {
   type Step,
 } from "@coterie/commit";
 import { Rendezvous } from "@coterie/hashing";
-import type { Host, Wait } from "@coterie/host";
-import { protocols } from "../../node/consensus.ts";
-import type { NodeSettings } from "../../node/settings.ts";
+import type { Host, NodeId, Wait } from "@coterie/host";
+import type { OpenLog } from "../../node/consensus.ts";
 import type { Transfer } from "./transfers.ts";
 
 /** Each branch keeps its accounts in its own replicated store. */
@@ -29,8 +28,8 @@ export interface Bank extends AsyncDisposable {
 }
 
 /** Opens this node's replica of each branch, and a coordinator for transactions between them. */
-export async function openBank(host: Host, { consensus, voters }: NodeSettings): Promise<Bank> {
-  const common = { log: protocols[consensus].open, voters };
+export async function openBank(host: Host, log: OpenLog, voters: readonly NodeId[]): Promise<Bank> {
+  const common = { log, voters };
   await using parts = new AsyncDisposableStack();
   const stores = new Map<string, ReplicatedKeyValues>();
   for (const name of branches)

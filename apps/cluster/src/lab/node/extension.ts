@@ -39,14 +39,14 @@ export function labExtension(parts: LabParts, lab?: () => LabSettings): NodeExte
       trace = new Trace(withLinkFaults(host, faults), () => lab().trace);
       return trace.host;
     },
-    async open({ settings, host, keys, gossip }) {
+    async open({ settings, host, keys, gossip, openLog }) {
       await using opening = new AsyncDisposableStack();
       // @coterie/crdt: the shared text, with a replica on each member of the keys' log.
       const documents = parts.documents ? opening.use(await openDocuments(host, keys.log)) : undefined;
       // @coterie/commit and @coterie/hashing: transfers between three stores, on Raft or Paxos.
       const bank = parts.bank
-        ? opening.use(await openBank(host, settings))
-        : trace && opening.use(onDemand(() => openBank(host, settings)));
+        ? opening.use(await openBank(host, openLog, settings.voters))
+        : trace && opening.use(onDemand(() => openBank(host, openLog, settings.voters)));
       const reports = opening.use(new Reports(settings.consensus, host, keys, gossip));
       // @coterie/gossip: rumors, which spread among the members that gossip has found.
       const rumors = trace && gossip && opening.use(openRumors(host, gossip));

@@ -1,6 +1,6 @@
-// What the commands of all servers have in common: signals, exit codes, and `recover`.
+// What the commands of all servers have in common: signals, exit codes, `recover` and `adopt`.
 import { parseArgs } from "node:util";
-import type { NodeId } from "@coterie/host";
+import { adoptFolder, type NodeId } from "@coterie/host";
 import { printable } from "@coterie/host/internal";
 import { errorText, plainValue } from "@coterie/node-kit";
 import type { Disk } from "@coterie/storage";
@@ -53,7 +53,7 @@ export async function runServer(command: ServerCommand, args: readonly string[])
     };
     for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => void stop());
     surviveReloadSignal();
-    const options = { host, group, replicated, recovery: `run ${name} recover` };
+    const options = { host, group, replicated, command: name };
     const started = RunningNode.start(options, (node) => {
       current = node;
       return openParts(node);
@@ -74,7 +74,9 @@ export async function runServer(command: ServerCommand, args: readonly string[])
     process.exit(code);
   };
   try {
-    await (args[0] === "recover" ? recover(command, args.slice(1)) : command.main(args, { warn, start }));
+    if (args[0] === "recover") await recover(command, args.slice(1));
+    else if (args[0] === "adopt") await adopt(command, args.slice(1));
+    else await command.main(args, { warn, start });
   } catch (error) {
     // Closing the node ends whatever its start was waiting for.
     if (!stopping) exit(2, error);
@@ -104,4 +106,18 @@ Without --accept-loss, nothing is changed.`;
       `${id} is now the only voter. Start it. It refuses the other nodes until their folders are empty.`,
     );
   });
+}
+
+async function adopt({ name }: ServerCommand, args: string[]): Promise<void> {
+  const usage = `Usage: ${name} adopt DIRECTORY
+
+Accepts the folder of a stopped node, after most folders were moved or restored. Stop all nodes, run this once for every node's
+folder, and start them. Writes that the folders lack are lost.`;
+  const options = { help: { type: "boolean", short: "h" } } as const;
+  const { values, positionals } = parseArgs({ args, options, allowPositionals: true });
+  if (values.help) return console.log(usage);
+  if (positionals.length !== 1) throw new Error(usage);
+  const directory = plainValue(positionals[0]!);
+  await adoptFolder(directory);
+  console.log(`${directory} is adopted. Start the nodes once you have adopted the folder of each.`);
 }

@@ -7,10 +7,11 @@ import { Marker, openReports } from "@coterie/service-blocks/internal";
 import { isDamage } from "@coterie/storage";
 import type { Rpc } from "@coterie/transport";
 import { openCalls, serveGroups } from "./calls.ts";
-import { beginsWithMajority, watchFounding } from "./founding.ts";
+import { beginsWithMajority } from "./founding.ts";
 import { awaitGoodCopy } from "./good-copy.ts";
 import type { Group } from "./groups.ts";
 import { listenOn } from "./listen.ts";
+import { warnInOperatorWords } from "./operator-words.ts";
 import { recovering } from "./recovery.ts";
 
 const discarding: Marker = new Marker("cluster", "discarding");
@@ -21,8 +22,8 @@ export interface NodeOptions {
   readonly group: string;
   /** The folders inside the node's folder whose content the other members have too. Damage in one of them discards all. */
   readonly replicated: readonly string[];
-  /** How the operator recovers a node, such as `run coterie-etcd recover`. */
-  readonly recovery: string;
+  /** The program that has the commands `recover` and `adopt`, such as `coterie-etcd`. */
+  readonly command: string;
   /** Ends the wait for a good copy of damaged data. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -34,6 +35,8 @@ export class RunningNode implements AsyncDisposable {
   readonly host: Host;
   /** The groups that other nodes may ask about. `logs` adds to them. */
   readonly groups: Map<string, Group> = new Map();
+  /** The option of this name for each of the node's groups. */
+  readonly needsAllFounders: boolean;
   readonly #options: NodeOptions;
   readonly #rpc: Rpc;
   readonly #parts: PartStack = new PartStack();
@@ -49,13 +52,14 @@ export class RunningNode implements AsyncDisposable {
     options: NodeOptions,
     openParts: (node: RunningNode) => Promise<void>,
   ): Promise<RunningNode> {
+    const needsAllFounders = !beginsWithMajority();
     for (let wasDiscarded = false; ; ) {
-      const node = new RunningNode(await createHost({ ...options.host, undecided: true }), options);
+      const node = new RunningNode(await createHost(options.host), options, needsAllFounders);
       const { disk, failed } = node.host;
       try {
         if (await recovering.isSet(disk))
           throw new OptionError(
-            `The recovery of this node's folder was interrupted. First ${options.recovery} again.`,
+            `The recovery of this node's folder was interrupted. First run ${options.command} recover again.`,
           );
         if (await discarding.isSet(disk)) await node.#discard();
         await openParts(node);
@@ -72,30 +76,31 @@ export class RunningNode implements AsyncDisposable {
     }
   }
 
-  private constructor(host: Host, options: NodeOptions) {
+  private constructor(host: Host, options: NodeOptions, needsAllFounders: boolean) {
+    warnInOperatorWords(host, options.command);
     this.host = host;
+    this.needsAllFounders = needsAllFounders;
     this.#options = options;
     this.#rpc = openCalls(host);
     serveGroups(this.#rpc, this.groups);
   }
 
-  /** Wraps a function such as `createRaft`, so that the node knows the groups that it opens, and guards the cluster's founding. */
+  /** Wraps a function such as `createRaft`, so that the node knows the groups that it opens, and says how they begin. */
   logs<Open extends OpenLog>(open: Open): Open {
     return (async (host: Host, options: { readonly group: string; readonly voters?: readonly string[] }) => {
       const isFirst = options.group === this.#options.group;
-      const guard = isFirst && !beginsWithMajority() && { needsAllFounders: true };
+      const { needsAllFounders } = this;
       const joins = isFirst && options.voters && { voters: await this.founders(options.voters) };
-      const group = (await open(host, { ...options, ...guard, ...joins } as never)) as Group;
+      const group = (await open(host, { ...options, needsAllFounders, ...joins } as never)) as Group;
       this.groups.set(options.group, group);
-      if (isFirst) this.defer(watchFounding(this.host, group, this.#options.recovery));
       if (isFirst) await this.#endDiscard();
       return group;
     }) as OpenLog as Open;
   }
 
   /**
-   * Returns the initial voters of this node's groups. The only founder asks no other node. If its cluster has grown and it has lost its
-   * data, it must not begin a second log, so it gets no voters, like a node that joins.
+   * Returns the initial voters of this node's groups. The only founder may have no peers to ask. If its cluster has grown and it has lost
+   * its data, it must not begin a second log, so it gets no voters, like a node that joins.
    */
   async founders(voters: readonly string[]): Promise<readonly string[]> {
     if (voters.join() !== this.host.id) return voters;
@@ -120,14 +125,14 @@ export class RunningNode implements AsyncDisposable {
 
   async #giveUpData(damage: Error): Promise<void> {
     const { host } = this;
-    const { group, recovery, signal = new AbortController().signal } = this.#options;
+    const { group, command, signal = new AbortController().signal } = this.#options;
     await this.#closeParts();
     const others = new Set(Object.keys(this.#options.host.peers ?? {}).filter((id) => id !== host.id));
     // A node that has joined later may know the members only from its log.
     using reports = openReports(host, group);
     reports.receive((from) => void others.add(from));
     await awaitGoodCopy(damage, {
-      ...{ host, rpc: this.#rpc, group, needsAll: true, recovery, signal },
+      ...{ host, rpc: this.#rpc, group, needsAll: true, recovery: `run ${command} recover`, signal },
       others: () => [...others],
       isAlone: () => others.size === 0,
       warn: (text) => host.warn(text),

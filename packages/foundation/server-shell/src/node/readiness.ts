@@ -1,5 +1,5 @@
 import type { Host } from "@coterie/host";
-import type { ReplicatedLog } from "@coterie/log-engine";
+import type { LeaderInspection, ReplicatedLog } from "@coterie/log-engine";
 
 const readyMs = 3_000;
 
@@ -10,12 +10,15 @@ const readyMs = 3_000;
  */
 export async function whyNotReady(
   host: Pick<Host, "health" | "failed">,
-  log: Pick<ReplicatedLog<never, never, never, never>, "status" | "barrier">,
+  log: Pick<ReplicatedLog<never, never, never, never>, "status" | "barrier"> & {
+    readonly inspect?: () => Pick<LeaderInspection, "obstacle">;
+  },
   votes: { readonly awaitsVote: boolean } | undefined,
 ): Promise<string | undefined> {
   if (host.failed.aborted) return (host.failed.reason as Error).message;
   if (host.health?.problems.length) return host.health.problems.join(" ");
-  if (log.status().leader === null) return "The cluster has no leader.";
+  if (log.status().leader === null)
+    return `The cluster has no leader. ${log.inspect?.().obstacle ?? ""}`.trim();
   try {
     await log.barrier({ timeoutMs: readyMs });
   } catch {

@@ -8,6 +8,7 @@ export const usage: string = `coterie-broker [--port 5672] [--address 127.0.0.1]
                [--id NAME --peers NAME=HOST:PORT,NAME=HOST:PORT,... [--secret-file FILE | --insecure]]
                [--listen-peers HOST:PORT] [--advertise HOST:PORT] [--user-file FILE] [--join] [--console PORT]
 coterie-broker recover DIRECTORY [--accept-loss]
+coterie-broker adopt DIRECTORY
 
 Runs a message broker for RabbitMQ's clients. A single node needs only a data folder. In a cluster, start each node
 with its own --id and the same --peers, the addresses that the nodes use among themselves. --secret-file encrypts the

@@ -92,7 +92,9 @@ async function hostOptions(configuration: Configuration): Promise<HostOptions> {
     /-\d+$/.test(owner?.id ?? "") && !members.has(owner!.id) && owner!.id !== name && members.size > 0;
   const id = owner && (joins || hasJoined) ? owner.id : configuration.id;
   const cluster = configuration.cluster ?? owner?.cluster;
-  const shared = { id, directory: data, ...(cluster && { cluster }) };
+  // As in etcd, a member joins without the cluster's token. Its folder then has the host's default name.
+  const isNameless = (joins || hasJoined) && (cluster ?? "coterie") === "coterie";
+  const shared = { id, directory: data, isNameless, ...(cluster && { cluster }) };
   if (configuration.closedAdvice !== undefined) {
     // No other process has these keys.
     const security = { ...generateKeys(), peers: new Map() };

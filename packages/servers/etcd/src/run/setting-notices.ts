@@ -36,7 +36,7 @@ export function settingNotices(flags: FlagValues, variables: Variables): string[
     const advice = value ? adviceFor(name, value) : undefined;
     return advice === undefined ? [] : [`The variable ${JSON.stringify(name)} is ignored. ${advice}`];
   });
-  // A member that joins needs the same token as its cluster, with any quotes.
+  // All founders need the same token, with any quotes.
   const token = flags.text("initial-cluster-token") ?? "";
   if (token !== unquote(token))
     notices.push("--initial-cluster-token has white space or quotes around it. They are part of it.");

@@ -20,4 +20,6 @@ Flags that tune etcd's internals have no effect. The server refuses to start wit
 coterie-etcd copy --from http://127.0.0.1:2379 --to http://127.0.0.1:2479
   copies keys, leases, users and roles of a running etcd; see copy --help.
 coterie-etcd recover DIRECTORY [--accept-loss]
-  makes a stopped member the only voter, after most members were lost; see recover --help.`;
+  makes a stopped member the only voter, after most members were lost; see recover --help.
+coterie-etcd adopt DIRECTORY
+  accepts the directory of a stopped member, after most directories were moved or restored; see adopt --help.`;

@@ -1,5 +1,7 @@
-import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { execFile } from "node:child_process";
+import { cp, mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { freePorts } from "@coterie/test-support";
 import * as grpc from "@grpc/grpc-js";
 import test from "ava";
@@ -94,6 +96,43 @@ test.serial("a follower and a leader confirm their own removal [slow]", async (t
   await until(() => all[0].put("the last", "member"));
 });
 
+test.serial("copied directories wait for the command adopt, which their warning names [slow]", async (t) => {
+  const { folder, start } = await servers(t);
+  const urls = (await freePorts(3)).map((port) => `http://127.0.0.1:${port}`);
+  const startAll = (place) =>
+    Promise.all(
+      urls.map((url, at) =>
+        start(
+          `m${at}`,
+          `--data-dir=${join(folder, place, `m${at}`)} --initial-advertise-peer-urls=${url} --election-timeout=500
+           --heartbeat-interval=50 --initial-cluster=${urls.map((one, n) => `m${n}=${one}`)}`,
+        ),
+      ),
+    );
+  const originals = await startAll("original");
+  await until(() => originals[0].put("key", "value"));
+  for (const one of originals) await one.stop();
+  await cp(join(folder, "original"), join(folder, "copy"), { recursive: true });
+
+  const warnings = [];
+  const note = ({ message }) => warnings.push(message);
+  process.on("warning", note);
+  t.teardown(() => process.off("warning", note));
+  const copies = await startAll("copy");
+  await until(async () => warnings.some((text) => text.includes("coterie-etcd adopt")));
+  t.false((await fetch(`http://${copies[0].address}/readyz`)).ok);
+  for (const one of copies) await one.stop();
+  const command = [
+    "--conditions=@coterie/source",
+    join(import.meta.dirname, "../../src/run/main.ts"),
+    "adopt",
+  ];
+  for (const at of urls.keys())
+    await promisify(execFile)(process.execPath, [...command, join(folder, "copy", `m${at}`)]);
+  const adopted = await startAll("copy");
+  t.is((await until(() => adopted[2].all())).count, 1);
+});
+
 test.serial(
   "a promoted member regains its vote after damage, and a learner stays a learner [slow]",
   async (t) => {
@@ -102,8 +141,10 @@ test.serial(
     const flags = (url, more) =>
       `--initial-advertise-peer-urls=${url} --election-timeout=500 --heartbeat-interval=50 ${more}`;
     const founders = `--initial-cluster=a=${urlA},b=${urlB}`;
+    // As in etcd, only the founders have the token.
+    const first = `${founders} --initial-cluster-token=shop`;
     const joining = "--initial-cluster-state=existing";
-    const [a, b] = await Promise.all([start("a", flags(urlA, founders)), start("b", flags(urlB, founders))]);
+    const [a, b] = await Promise.all([start("a", flags(urlA, first)), start("b", flags(urlB, first))]);
     await until(() => a.put("first", "write"));
     const add = async (url) =>
       (await a.call("Cluster/MemberAdd", { peerURLs: [url], isLearner: true })).member;

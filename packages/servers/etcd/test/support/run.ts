@@ -60,7 +60,7 @@ export async function servers(t) {
     const configuration = configurationOf(`${usual} ${line}`.trim().split(/\s+/), variables);
     let node = null;
     const member = await startMember(configuration, async (host, openParts) => {
-      node = await RunningNode.start({ ...layout, host, recovery: "recover" }, openParts);
+      node = await RunningNode.start({ ...layout, host, command: "coterie-etcd" }, openParts);
     });
     const calls = connect(member.address.replace("0.0.0.0", "127.0.0.1"));
     const stop = async () => {

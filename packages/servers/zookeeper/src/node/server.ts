@@ -139,7 +139,7 @@ export class Server implements ZooKeeper, Listener {
     this.#host.failed.addEventListener("abort", this.#onFailed, { once: true });
   }
 
-  /** Begins to restore the votes of servers that start with an empty folder. Call it after `join`. */
+  /** Begins to give the servers that a recovery has dropped their votes back. Call it after `join`. */
   keepVotes(): void {
     const voters = (): readonly NodeId[] => this.#listedVoters();
     this.#votes = VoteKeeper.open(this.#host, this.#log!, { group: "zookeeper", voters });

@@ -8,6 +8,7 @@ export const usage = `coterie-zookeeper [zoo.cfg] [--port PORT] [--address ADDRE
                   [--admin-port PORT] [--metrics-port PORT] [--console PORT] [--jaas FILE]
                   [--import HOST:PORT [--auth USER:PASSWORD]...]
 coterie-zookeeper recover FOLDER [--accept-loss]
+coterie-zookeeper adopt FOLDER
 
 Runs a server for ZooKeeper's clients. A single server needs only a data folder. In an ensemble, start each server
 with its own --id and the same --servers, the addresses that the servers use among themselves.
