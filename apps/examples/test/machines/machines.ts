@@ -1,7 +1,7 @@
 // Machines on loopback with real hosts, because a simulated host has no cluster guard.
 import { cpSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { createHost } from "@coterie/host";
+import { adoptFolder, createHost } from "@coterie/host";
 import { freePorts, temporaryFolder, until } from "@coterie/test-support";
 import { jsonCodec } from "@coterie/transport";
 
@@ -50,6 +50,7 @@ export function machines(t, addresses, program, options = {}) {
     ...{ nodes, said, boot, open, stop },
     start: (ids, more) => boot(ids, more).then(() => open(ids)),
     wipe: each((id) => rmSync(join(folder, id), { recursive: true })),
+    adopt: each((id) => adoptFolder(join(folder, id))),
     backUp: (id) => cpSync(join(folder, id), join(folder, `${id}.old`), { recursive: true }),
     restore(id) {
       rmSync(join(folder, id), { recursive: true });
