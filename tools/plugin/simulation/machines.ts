@@ -25,8 +25,12 @@ export interface Machine {
   release: number;
   fault?: Fault | undefined;
   founds: boolean;
+  /** Set if its `addresses` name the present machines. Otherwise they name the founders. */
+  listsAll?: boolean;
   /** A replaced folder gets a new object. */
   folder: object;
+  /** So does a restored one. */
+  life: object;
   /** Set once it has left its first address. */
   address?: string;
   /** Set once a removal has succeeded. */
@@ -38,6 +42,8 @@ export interface StackNode {
   stack?: Stack<Record<string, unknown>>;
   readonly counters: Map<string, Counter>;
   hasJoined: boolean;
+  /** Whether it has opened its parts with other founders than the cluster's. */
+  hasGuessed?: boolean;
   /** The part whose function has thrown. */
   failure: { readonly part: string; readonly error: Error; isLogged: boolean } | undefined;
 }
@@ -65,14 +71,17 @@ const counting = stateMachine({
 export class Machines {
   readonly stage: Stage<StackNode>;
   readonly all: Map<NodeId, Machine> = new Map(
-    founders.map((id) => [id, { release: 0, founds: true, folder: {} }]),
+    founders.map((id) => [id, { release: 0, founds: true, folder: {}, life: {} }]),
   );
   readonly groups: Map<string, Known> = new Map();
+  /** A machine whose program must not run, even if a fault restarts it. */
+  paused: NodeId | undefined;
   readonly #history: Operation<unknown>[];
 
   constructor(stage: Stage<StackNode>, history: Operation<unknown>[]) {
     this.stage = stage;
     this.#history = history;
+    this.#noteFounders("a", "", {}, { ids: founders, isFounder: false });
   }
 
   /** The machines that belong to the cluster, or are meant to. */
@@ -98,14 +107,27 @@ export class Machines {
   async start(simulated: Host): Promise<StackNode> {
     const node: StackNode = { counters: new Map(), hasJoined: false, failure: undefined };
     const machine = this.all.get(simulated.id);
-    if (machine === undefined) return node;
-    const { release, fault, founds, isRemoved } = machine;
-    const addresses = this.#addressesFor(simulated.id, founds ? founders : [simulated.id, ...this.ids]);
+    if (machine === undefined || simulated.id === this.paused) return node;
+    const { release, fault, founds, listsAll, isRemoved } = machine;
+    const addresses = this.#addressesFor(simulated.id, listsAll ? [simulated.id, ...this.ids] : founders);
     const warn: Host["warn"] = (text, fields) => {
       if (node.failure && text.includes(node.failure.error.message)) node.failure.isLogged = true;
       simulated.warn(text, fields);
     };
-    const host = withHost(withAddresses(simulated, addresses, this.addressOf), { warn });
+    // The supervisor restarts a node that has taken its cluster for a new one. A removed folder may be from before an adoption.
+    const fail = (error: Error): void => {
+      const isOtherGroup = error.name === "FirstMembersError";
+      const hasGuessed =
+        node.hasGuessed && (isOtherGroup || error.message.includes("has now met its cluster"));
+      if (!hasGuessed && !(isOtherGroup && isRemoved)) return simulated.fail(error);
+      const { world } = this.stage;
+      if (hasGuessed) this.stage.count("wrong founders");
+      world.at(world.now, () => {
+        world.crash(simulated.id, "process");
+        if (hasGuessed) world.start(simulated.id);
+      });
+    };
+    const host = withHost(withAddresses(simulated, addresses, this.addressOf), { warn, fail });
     const added = Object.entries<readonly string[]>(Object.assign({}, ...releases.slice(0, release + 1)));
     const bug = new Error(`a bug ${fault}`);
     const open = (name: string, groups: readonly string[]) => (part: Part) =>
@@ -169,17 +191,26 @@ export class Machines {
     await using opening = new AsyncDisposableStack();
     const { folder } = this.all.get(host.id)!;
     const opened: [string, Counter][] = [];
-    this.#noteFounders(`${names[0]} as a synod`, host.id, folder, await part.founders(`synod-${names[0]}`));
+    node.hasGuessed ||= part.roster.founders.join() !== founders.join();
+    const synod = part
+      .founders(`synod-${names[0]}`)
+      .then((own) => this.#noteFounders(`${names[0]} as a synod`, host.id, folder, own));
+    // The first group opens at once, so also on a folder that only claims to be a founder.
+    const isDecided = names[0] !== "a";
+    if (isDecided) await synod;
+    else synod.catch(() => {});
     reach("before its groups");
     for (const group of names) {
       const counter = await part.group(group, (voters) => {
-        if (voters.length > 0) this.#noteFounders(group, host.id, folder, { ids: voters, isFounder: true });
+        if (voters.length > 0 && isDecided)
+          this.#noteFounders(group, host.id, folder, { ids: voters, isFounder: true });
         return createRaft(host, { group, voters, stateMachine: counting, ...raftOptions });
       });
       opened.push([group, opening.use(counter)]);
     }
     reach("after its groups");
     for (const [group, counter] of opened) node.counters.set(group, counter);
+    await synod;
     return opening.move();
   }
 
@@ -204,14 +235,14 @@ export class Machines {
 
   /** Notes whose votes count. */
   observe(): void {
-    for (const [id, { folder }] of this.all)
+    for (const [id, { life }] of this.all)
       for (const [group, counter] of this.stage.world.node(id)?.counters ?? []) {
         const known = this.groups.get(group);
         const { members, commitIndex, isUnconfirmed } = counter.inspect();
         if (known === undefined || commitIndex === 0) continue;
         if (members.index > known.membersIndex)
           [known.voters, known.membersIndex] = [members.voters, members.index];
-        if (members.isVoter(id) && !isUnconfirmed) known.holders.set(id, folder);
+        if (members.isVoter(id) && !isUnconfirmed) known.holders.set(id, life);
       }
   }
 
@@ -220,7 +251,7 @@ export class Machines {
     this.observe();
     return [...this.groups].every(([group, { voters, holders }]) => {
       const holds = (id: NodeId): boolean =>
-        id !== spared && this.ids.includes(id) && holders.get(id) === this.all.get(id)!.folder;
+        id !== spared && this.ids.includes(id) && holders.get(id) === this.all.get(id)!.life;
       return group.endsWith("synod") || 2 * voters.filter(holds).length > voters.length;
     });
   }

@@ -1,9 +1,9 @@
 // The fault model. The operator ships and rolls back releases at any time, also while the members change. It changes one member at
 // a time, once the others are ready, and never gives up a majority of the folders of a group that has begun.
-// It moves several nodes at once, and ships releases whose new part throws.
+// It empties, restores and adopts folders, and mostly keeps `founds: true`. It moves several nodes at once, and ships releases whose new part throws.
 import type { NodeId, Random } from "@coterie/host";
-import { pick, simulatedAddress } from "@coterie/simulation";
-import { type Fault, lastRelease, type Machines, type StackNode } from "./machines.ts";
+import { pick, type Stage, simulatedAddress } from "@coterie/simulation";
+import { type Fault, founders, lastRelease, type Machines, type StackNode } from "./machines.ts";
 
 export class Operator {
   /** The release that new processes get. */
@@ -13,6 +13,10 @@ export class Operator {
   /** The node whose removal has begun and not finished. */
   leaving: NodeId | undefined;
   readonly #machines: Machines;
+  #hasAdopted = false;
+  /** The latest backup of each node. */
+  readonly #backups: Map<NodeId, { disk: ReturnType<Stage<StackNode>["world"]["backUp"]>; folder: object }> =
+    new Map();
 
   constructor(machines: Machines) {
     this.#machines = machines;
@@ -41,7 +45,14 @@ export class Operator {
 
   async whyUnready(ids: readonly NodeId[]): Promise<string | undefined> {
     for (const id of ids) {
-      const why = await this.ask(id, async ({ stack }) => stack.checkReady({ timeoutMs: 900 }));
+      const why = await this.ask(id, async ({ stack, counters }) => {
+        await stack.checkReady({ timeoutMs: 900 });
+        if (counters.get("a")!.inspect().isUnconfirmed)
+          this.#machines.stage.violate(
+            "ready without a vote",
+            `${id} is ready, but its folder does not count`,
+          );
+      });
       if (why !== undefined) return why;
     }
     return undefined;
@@ -112,21 +123,80 @@ export class Operator {
     return this.leaving === undefined && (await this.becomeReady(others, 4_000));
   }
 
-  async add(): Promise<void> {
+  async add(random: Random): Promise<void> {
     const { all, stage } = this.#machines;
     const id = stage.world.ids.find((one) => !all.has(one));
     if (id === undefined || !(await this.#mayChange())) return;
-    all.set(id, { release: this.release, founds: false, folder: {} });
+    all.set(id, {
+      release: this.release,
+      founds: random.float() < 0.7,
+      listsAll: true,
+      folder: {},
+      life: {},
+    });
     this.deploy(id, "add");
   }
 
   async replace(random: Random): Promise<void> {
-    const { ids, all } = this.#machines;
+    const { ids } = this.#machines;
     const id = pick(random, ids);
     if (ids.length < 3 || !(await this.#mayChange(id)) || !this.#machines.canSpare(id)) return;
-    all.get(id)!.folder = {};
+    this.#empty(id, random);
     if (id !== this.#machines.seed && random.float() < 0.5) this.#giveAddress(id, random);
     this.deploy(id, "replace");
+  }
+
+  #empty(id: NodeId, random: Random): void {
+    const { all, ids } = this.#machines;
+    // The founders alone would look like a new cluster once all have lost their folders.
+    const listsAll = ids.join() !== founders.join();
+    Object.assign(all.get(id)!, { folder: {}, life: {}, founds: random.float() < 0.7, listsAll });
+  }
+
+  backUp(random: Random): void {
+    const { ids, all, stage } = this.#machines;
+    const id = pick(random, ids);
+    // A copy from before an adoption would stop its node. A group is adopted only once it runs again.
+    if (this.#hasAdopted) return;
+    this.#backups.set(id, { disk: stage.world.backUp(id), folder: all.get(id)!.folder });
+  }
+
+  /** Puts an older copy in the place of one folder. */
+  async restore(random: Random): Promise<void> {
+    const { ids, all, stage } = this.#machines;
+    const id = pick(random, ids);
+    const backup = this.#backups.get(id);
+    if (!backup || ids.length < 3 || !(await this.#mayChange(id)) || !this.#machines.canSpare(id)) return;
+    stage.world.crash(id, "process");
+    stage.world.restore(id, backup.disk);
+    Object.assign(all.get(id)!, { folder: backup.folder, life: {}, listsAll: true });
+    this.deploy(id, "restore");
+  }
+
+  /** All nodes but one start with empty folders, while that one is down. They must take no write. Then all get copies of their folders. */
+  async emptyMost(random: Random): Promise<void> {
+    const { ids, all, stage } = this.#machines;
+    const { world } = stage;
+    if (!(await this.#mayChange()) || this.outdated.length > 0 || !this.#machines.canSpare("")) return;
+    const kept = pick(random, ids);
+    for (const id of ids) world.crash(id, "process");
+    const copies = ids.map((id) => ({ id, disk: world.backUp(id), folder: all.get(id)!.folder }));
+    this.#machines.paused = kept;
+    for (const id of ids.filter((one) => one !== kept)) {
+      Object.assign(all.get(id)!, { folder: {}, life: {}, founds: true, listsAll: true });
+      this.deploy(id, "replace");
+    }
+    await this.rest(6_000);
+    for (const id of ids) world.crash(id, "process");
+    this.#machines.paused = undefined;
+    this.#backups.clear();
+    this.#hasAdopted = true;
+    for (const { id, disk, folder } of copies) {
+      world.restore(id, disk);
+      world.adopt(id);
+      Object.assign(all.get(id)!, { folder, life: {} });
+    }
+    for (const id of ids) this.deploy(id, "adopt");
   }
 
   #giveAddress(id: NodeId, random: Random): void {
@@ -175,7 +245,7 @@ export class Operator {
     if (removed.length === 0) return;
     const id = pick(random, removed);
     const isEmpty = random.float() < 0.5;
-    if (isEmpty) all.get(id)!.folder = {};
+    if (isEmpty) this.#empty(id, random);
     this.deploy(id, isEmpty ? "replace" : "revive");
   }
 }

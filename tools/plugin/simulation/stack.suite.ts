@@ -13,6 +13,11 @@ const mix = [
   "remove",
   "replace",
   "replace",
+  "backUp",
+  "backUp",
+  "restore",
+  "restore",
+  "emptyMost",
   "revive",
   "move",
 ] as const;
@@ -74,8 +79,7 @@ async function run(machines: Machines, plan: Plan<Step>): Promise<void> {
     world.at(world.now + 400, write);
   };
   world.at(0, write);
-  const isFounded = await operator.becomeReady(founders, plan.durationMs);
-  for (const machine of isFounded ? machines.all.values() : []) machine.founds = false;
+  await operator.becomeReady(founders, plan.durationMs);
   for (const step of plan.steps) {
     if (step.do !== "call" || world.now >= plan.durationMs || stage.stop()) continue;
     await operator[step.call.op](seededRandom(step.call.seed));

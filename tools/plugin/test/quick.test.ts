@@ -1,3 +1,4 @@
 import "./app.cases.ts";
 import "./package.cases.ts";
 import "./stack-suite.cases.ts";
+import "./stack-folders.cases.ts";

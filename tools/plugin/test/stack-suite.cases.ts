@@ -7,8 +7,14 @@ test("a stack survives changes of its members, addresses and releases under faul
   t.true(report.ok, report.story);
 });
 
-test("the stack's suite reaches nodes that move together, and a faulty part before and after the start [slow]", async (t) => {
-  const missing = new Set(["move together", "part fails the start", "part fails in a running cluster"]);
+test("the stack's suite reaches restores, adoptions, nodes that move together, and a faulty part before and after the start [slow]", async (t) => {
+  const missing = new Set([
+    "restore",
+    "adopt",
+    "move together",
+    "part fails the start",
+    "part fails in a running cluster",
+  ]);
   for (let seed = 1; seed <= 5 || (missing.size > 0 && seed <= 100); seed++) {
     const report = await simulate({ ...suite, seed });
     t.true(report.ok, report.story);

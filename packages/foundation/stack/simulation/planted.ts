@@ -14,6 +14,20 @@ export const planted: readonly PlantedBug[] = [
     "true",
   ),
   bug(
+    "claim-always-holds",
+    "takes any answer as support for an empty folder's claim to be a founder",
+    "roster/claim.ts",
+    "id === host.id && noted === mark",
+    "true",
+  ),
+  bug(
+    "ready-without-a-vote",
+    "is ready before an emptied or restored folder has its vote back",
+    "groups/open-groups.ts",
+    " && lostDiskSeenBy === undefined",
+    "",
+  ),
+  bug(
     "list-forgotten",
     "stores nothing about a group's founders",
     "groups/founding.ts",
@@ -24,8 +38,8 @@ export const planted: readonly PlantedBug[] = [
     "founds-with-todays-members",
     "founds a new group with the members that a node knows when it starts",
     "groups/founding.ts",
-    "if (beginsWithCluster(this.#standings.get(group), start))",
-    "if (!this.#standings.has(group)) await this.learn(group, this.#roster.members().map((id) => ({ id })));\nif (false)",
+    "const { founders, isFounding } = this.#roster;",
+    "const { founders, isFounding } = this.#roster;\nif (!isFounding) await this.learn(group, this.#roster.members().map((id) => ({ id })));",
   ),
   bug(
     "removed-voter-stays",

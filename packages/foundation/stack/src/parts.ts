@@ -260,7 +260,8 @@ export class Parts implements AsyncDisposable {
       group: (name, open) =>
         this.#call(part, name, async () => {
           const isInherited = await founding.isInherited(name);
-          const group = await open(isInherited ? [] : await this.#votersOf(part, name));
+          let group = await open(isInherited ? [] : await this.#votersOf(part, name));
+          if (this.#hasWrongVoters(name, group)) group = await group.destroy!().then(() => open([]));
           if (isInherited) await this.#inherit(name, group);
           if (part.groups === undefined) {
             await dispose(group);
@@ -296,6 +297,15 @@ export class Parts implements AsyncDisposable {
     throw new MembershipError(
       `This node has opened group "${name}" before, but has never received its members or data. Move the group's folder, such as raft/${name}, out of the node's folder, and start the node again.`,
     );
+  }
+
+  /** The protocol keeps the voters that a failed claim has given it, and would stop once it meets the group with others. */
+  #hasWrongVoters(name: string, group: Group): boolean {
+    const { founding, roster } = this.#context;
+    const { isOfFirstStart, chosen } = founding.standingOf(name);
+    if (!isOfFirstStart || roster.isFounder || chosen === undefined || !group.destroy) return false;
+    const { voters, lastIndex } = group.status();
+    return lastIndex === 0 && voters.length > 0 && voters.join() !== chosen.map(({ id }) => id).join();
   }
 
   /**

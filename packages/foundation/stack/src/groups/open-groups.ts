@@ -10,10 +10,12 @@ export interface Group {
   addVoter(id: NodeId, address?: string, wait?: Wait): Promise<void>;
   removeVoter(id: NodeId, wait?: Wait): Promise<void>;
   barrier(wait?: Wait): Promise<void>;
+  destroy?(): Promise<void>;
   status(): {
     readonly leader: NodeId | null;
     readonly voters: readonly NodeId[];
     readonly learners: readonly NodeId[];
+    readonly lastIndex?: number;
     readonly lostDiskSeenBy?: readonly NodeId[];
   };
 }
