@@ -47,6 +47,8 @@ export interface Registration extends Disposable {
    * `done` once that holds and a founders' record lists the voters. A further call replaces this one.
    */
   askPeers(voters: readonly NodeId[], done: () => void): void;
+  /** Ends the questions of `askPeers`. */
+  stopAsking?(): void;
   /** Writes a founders' record in the background, unless one lists these voters and this folder's mark. */
   keepRecord(voters: readonly NodeId[], how: { readonly asksPeers: boolean }): void;
 }

@@ -93,7 +93,7 @@ export class RegisterCore {
   }
 
   leave(entry: Entry): void {
-    this.#stopAsking(entry);
+    this.stopAsking(entry);
     if (entry.kept) this.#recorder.drop(entry.kept);
     entry.kept = undefined;
     if (this.#entries.get(entry.name) === entry) this.#entries.delete(entry.name);
@@ -124,7 +124,7 @@ export class RegisterCore {
 
   askPeers(entry: Entry, voters: readonly NodeId[], done: () => void): void {
     const need = this.#recorder.hold([...voters], true);
-    this.#stopAsking(entry);
+    this.stopAsking(entry);
     const asked = new Set([this.#parts.id, ...voters]);
     const check = (): void => {
       // The program may have connected further peers in the meantime.
@@ -135,7 +135,7 @@ export class RegisterCore {
       if (inquiry.awaited.size > 0 || !need.isListed) return;
       this.whenDurable(() => {
         if (entry.asking?.inquiry !== inquiry) return;
-        this.#stopAsking(entry);
+        this.stopAsking(entry);
         done();
       });
     };
@@ -146,7 +146,7 @@ export class RegisterCore {
     check();
   }
 
-  #stopAsking(entry: Entry): void {
+  stopAsking(entry: Entry): void {
     if (entry.asking === undefined) return;
     const { inquiry, need } = entry.asking;
     entry.asking = undefined;

@@ -100,6 +100,7 @@ export class HostRegister<Room = unknown> implements GroupRegister, AsyncDisposa
       },
       noteMembers: (ids) => change(() => core.noteMembers(entry, ids)),
       askPeers: (voters, done) => change(() => core.askPeers(entry, voters, done)),
+      stopAsking: () => change(() => core.stopAsking(entry)),
       keepRecord: (voters, { asksPeers }) => change(() => core.keepRecord(entry, voters, asksPeers)),
       [Symbol.dispose]() {
         change(() => core.leave(entry));

@@ -542,6 +542,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     this.#host.settle?.(members.voters);
     if (this.#keepsRecord && members.isVoter(this.#host.id))
       this.#registration?.keepRecord(members.voters, { asksPeers: !folder.isOriginal });
+    this.#registration?.stopAsking?.();
   }
 
   #reportLostDisk(member: NodeId): void {

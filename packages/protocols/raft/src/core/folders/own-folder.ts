@@ -1,9 +1,10 @@
 import type { NodeId, Random } from "@coterie/host";
-import { Configuration, type RecoveredLog } from "@coterie/log-engine";
+import { Configuration, type RecoveredLog, votersExcept } from "@coterie/log-engine";
 import type { HardState, Heartbeat, Introduction, StoredFolder } from "../../gen/leader.ts";
 import { folderOfBirth } from "../../legacy/birth.ts";
 import { recoveredIn } from "../fingerprint.ts";
 import type { LeaderOptions } from "../leader-options.ts";
+import { isOnlyVoter } from "../membership/first-members.ts";
 import type { ReplicationState } from "../replication-state.ts";
 
 // A voter is a folder. The other members rely on the votes and entries that it has stored. So a folder that may lack some of
@@ -76,11 +77,14 @@ export function hasAcknowledged(s: ReplicationState, from: NodeId, heartbeat: He
 }
 
 /** Called with what a member of a running group lists for this id. An empty log cannot tell that itself. */
-export function noteListing(s: ReplicationState, from: NodeId, { toVoter, listedMark }: Introduction): void {
+export function noteListing(s: ReplicationState, from: NodeId, introduction: Introduction): void {
   const { folder, log } = s;
+  const { added, toVoter, listedMark } = introduction;
   const isOwn = listedMark === undefined ? folder.isOriginal : listedMark <= 0 || listedMark === folder.mark;
-  if (!toVoter || isOwn || log.lastIndex > 0 || s.lostDiskSeenBy.includes(from)) return;
+  if (log.lastIndex > 0 || (toVoter ? isOwn : !added)) return;
+  // The entries on their way begin with a configuration without marks, which must not count this folder.
   if (folder.isOriginal) changeFolder(s, { isOriginal: false });
+  if (!toVoter || s.lostDiskSeenBy.includes(from)) return;
   s.lostDiskSeenBy = [...s.lostDiskSeenBy, from];
   if (!folder.isCopy) s.ask({ type: "notice", what: "lost-disk", peer: from });
 }
@@ -90,7 +94,8 @@ export function watchOwnVote(s: ReplicationState): void {
   const { id, members, folder, log, commit } = s;
   const isListed = members.lists(id, folder);
   if (!isListed && members.isVoter(id)) {
-    if (s.lostDiskSeenBy.length === 0 && log.lastIndex > 0) s.lostDiskSeenBy = [s.leader ?? id];
+    if (s.lostDiskSeenBy.length === 0 && log.lastIndex > 0)
+      s.lostDiskSeenBy = isOnlyVoter(s) ? [id] : votersExcept(members, id);
     return;
   }
   if (s.lostDiskSeenBy.length === 0 && !folder.isCopy) return;
