@@ -50,6 +50,15 @@ test("an unconfirmed folder and a copy count only once the confirmed ones have l
   }
 });
 
+test("a log that names no history does not pass for that of a later founding", (t) => {
+  const cores = new RunningCores(abc, { marksFolder: true, firstMembers: "a, b, c" }).start();
+  store(cores, "c", { birth: { mark: 3, grown: true } }, [write(1, 1)]);
+  cores.restart("a");
+  cores.run(5_000);
+  t.deepEqual([commands(cores.get("c")), cores.get("c").is.log.lastIndex], [[], 1]);
+  t.true(cores.effects("c", "disagreement").some(({ stops }) => stops));
+});
+
 test("a history that has continued from an old copy stays refused, and is stopped", (t) => {
   const members = (index, voting, learning) => {
     const value = {

@@ -3,7 +3,7 @@ import { tally } from "@coterie/log-engine";
 import type { Introduction } from "../../gen/leader.ts";
 import { isRival } from "../../legacy/continuation.ts";
 import { foundersIn } from "../fingerprint.ts";
-import { hasOtherGroupId } from "../folders/charter.ts";
+import { hasOtherGroupId, logIdOf } from "../folders/charter.ts";
 import type { LeaderMessage, ReplicationState } from "../replication-state.ts";
 import { hasOtherFirstMembers, isOnlyVoter } from "./first-members.ts";
 
@@ -21,7 +21,10 @@ export function isFromAnotherGroup(
   const isSucceeded = isLeader && s.role === "leader" && message.term >= s.term;
   const isFork = isSucceeded && s.options.marksFolder && isOnlyVoter(s) && s.members.changedAt <= s.commit;
   const { groupId = isLeader && message.term >= s.term ? message.charterId : undefined } = message;
-  const isOtherHistory = hasOtherGroupId(s, groupId) || isRival(s, from, message, isLeader);
+  // A log that has no id has begun without a charter.
+  const offered = message.introduction?.charter;
+  const lacksCharter = offered !== undefined && !offered.adoption && s.log.lastIndex > 0 && !logIdOf(s);
+  const isOtherHistory = lacksCharter || hasOtherGroupId(s, groupId) || isRival(s, from, message, isLeader);
   return isFork || isOtherHistory || hasOtherFirstMembers(s, there);
 }
 
