@@ -124,7 +124,9 @@ export function meet(own: ClusterIdentity, theirs: ClusterIdentity, admitted: bo
     return admitted ? same({ ...own, founders, settled, undecided, copied: false }) : { same: "unknown" };
   }
   if (isAdoptionOf(own, theirs) || isAdoptionOf(theirs, own))
-    return other("adoptFolder was called for only one of them");
+    return other(
+      "adoptFolder was called for only one of them. To restore them together, call it for the other too",
+    );
   if (own.settled && theirs.settled) return other("both have decided things on their own");
   if (areNamesakes(own, theirs) || areNamesakes(theirs, own))
     return other("they have nodes of the same names");

@@ -209,7 +209,7 @@ test("originals, copies that have started, and new folders belong together once 
   const others = [...copied([b!, c!]), fresh("d"), fresh("e")];
   linkAll(others);
   const adopted = [a!, ...others].map((node) => node.restart(identityOfAdoption(node.lineage)));
-  t.regex(link(adopted[1]!, others[1]!) ?? "", /adoptFolder was called for only one/);
+  t.regex(link(adopted[1]!, others[1]!) ?? "", /adoptFolder was called for only one.*call it for the other/);
   t.deepEqual(linkAll(adopted), []);
 });
 
