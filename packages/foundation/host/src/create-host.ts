@@ -70,8 +70,8 @@ export interface HostOptions {
    * @internal
    */
   readonly isNameless?: boolean;
-  /** @deprecated Every node with a new folder is undecided. */
-  readonly undecided?: true;
+  /** @deprecated Has no effect: every node with a new folder is undecided. */
+  readonly undecided?: boolean;
   /**
    * Returns the disk that protocols use instead of the files of the folder, usually a layer on top of them: `(files) =>
    * encrypted(files)`. The node's identity and lock are always stored directly in the folder.
@@ -119,10 +119,6 @@ function checkOptions(options: HostOptions): void {
   if (typeof sameClusterOnly !== "boolean")
     throw new HostOptionError(
       `sameClusterOnly must be true or false, not ${JSON.stringify(sameClusterOnly)}.`,
-    );
-  if ((options.undecided ?? true) !== true)
-    throw new HostOptionError(
-      "undecided cannot be turned off: every node with a new folder is undecided. Remove the option.",
     );
   if (typeof peers !== "object" || peers === null || Array.isArray(peers))
     throw new HostOptionError('peers must map node ids to addresses: { b: "tcp://10.0.0.2:7101" }.');

@@ -68,10 +68,9 @@ async function startCluster(directory: string, cluster?: string): Promise<[Node,
 test("another cluster name is refused unless both sides allow it, and a missing name only on request", async (t) => {
   const options = { listen: "tcp://127.0.0.1:*", transport: { onRefused() {} } };
   const open = (id, more) => createHost({ id, directory: temporaryFolder(t), ...options, ...more });
-  for (const wrong of [{ sameClusterOnly: "false" }, { undecided: false }])
-    await t.throwsAsync(open("a", wrong), { name: "HostOptionError" });
+  await t.throwsAsync(open("a", { sameClusterOnly: "false" }), { name: "HostOptionError" });
   await using strict = await open("a", { sameClusterOnly: true, undecided: true });
-  await using usual = await open("b");
+  await using usual = await open("b", { undecided: false });
   await using bare = await createZmqTransport({ id: "c", listen: options.listen });
   await using bridge = await open("d", { cluster: "bridge", sameClusterOnly: false });
   await using tolerant = await open("e", { sameClusterOnly: false });
