@@ -27,6 +27,7 @@ export { LeaderDuty, type LeaderDutyOptions, type Task } from "./leader-duty.ts"
 export { LogClock, type LogTime } from "./log-clock.ts";
 export { Marker } from "./marker.ts";
 export {
+  awaitsVote,
   type ChangeableGroup,
   changeMembers,
   isChanging,
@@ -35,8 +36,7 @@ export {
   type MemberPolicy,
   Reconciler,
 } from "./members/reconciler.ts";
-export { uncountedVoter } from "./members/uncounted.ts";
-export { hasLostVote, openReports, VoteKeeper, type VoteKeeperOptions } from "./members/vote-keeper.ts";
+export { openReports, VoteKeeper, type VoteKeeperOptions } from "./members/vote-keeper.ts";
 export {
   type GroupOptions,
   type OpenedGroup,

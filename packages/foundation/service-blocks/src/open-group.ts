@@ -14,6 +14,8 @@ import type { StateMachine } from "@coterie/state-machine";
 export interface GroupOptions<Command, Result, Query, Answer>
   extends LogOptions<Command, Result, Query, Answer> {
   readonly voters: readonly NodeId[];
+  /** `false` lets a majority of `voters` begin the group. Pass it only for a first start. Default: true. */
+  readonly needsAllFounders?: boolean;
 }
 
 /** Opens a member of a replicated log: `createRaft`, for instance. */
@@ -44,10 +46,16 @@ export interface OpenedGroup<Command, Result, Query, Answer> {
 export async function openGroup<Command, Result, Query, Answer>(
   host: Host,
   openLog: OpenLog<Command, Result, Query, Answer>,
-  { votes, ...options }: GroupOptions<Command, Result, Query, Answer> & { readonly votes: boolean },
+  {
+    votes,
+    needsAllFounders = true,
+    ...options
+  }: GroupOptions<Command, Result, Query, Answer> & { readonly votes: boolean },
   clientRequests?: (log: ReplicatedLog<Command, Result, Query, Answer>) => ClientHandler,
 ): Promise<OpenedGroup<Command, Result, Query, Answer>> {
-  if (votes) return openFollowed(host, openLog, options, clientRequests);
+  // Not every log has this option.
+  const founding = !needsAllFounders && { needsAllFounders };
+  if (votes) return openFollowed(host, openLog, { ...options, ...founding }, clientRequests);
   const { group, voters: members, stateMachine, timeoutMs = 10_000 } = options;
   if (stateMachine.isOnDisk)
     throw new OptionError(

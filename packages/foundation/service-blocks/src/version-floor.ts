@@ -8,6 +8,7 @@ export interface VersionFloorOptions<Command> {
     barrier(wait: Wait): Promise<unknown>;
     propose(command: Command, wait: Wait): Promise<unknown>;
     status(): Pick<LogStatus, "leader">;
+    inspect?(): { readonly obstacle?: string | undefined };
   };
   /** The commands that this node's copy of the state still lacks. Repeating them must do no harm. */
   readonly missing: () => readonly Command[];
@@ -63,7 +64,11 @@ export class VersionFloor<Command> {
     const aborted = (): void => void this.#held.delete(number);
     const timedOut = (): Error => {
       aborted();
-      return new TimeoutError("A proposal", time.timeoutMs, log.status().leader, false);
+      const error = new TimeoutError("A proposal", time.timeoutMs, log.status().leader, false);
+      // The first write of a new group waits here, also for the group's founders.
+      const obstacle = log.inspect?.().obstacle;
+      if (obstacle !== undefined) error.message += ` ${obstacle}`;
+      return error;
     };
     await this.#callers.wait(number, options, time.timeoutMs, { timedOut, aborted });
     return sent!;

@@ -26,6 +26,11 @@ export interface CoordinationOptions {
   /** The initial members of the group, including this node unless it is non-voting. */
   readonly voters: readonly NodeId[];
   /**
+   * `false` lets a majority of `voters` begin the group. A majority that has lost its folders then begins a second one, so pass it
+   * only for a first start. Default: true.
+   */
+  readonly needsAllFounders?: boolean;
+  /**
    * Set this to `false` for a non-voting node, which keeps a copy of the state in memory and forwards its commands to
    * members. Default: true.
    */
@@ -83,6 +88,7 @@ export const coordinationTable: OptionTable<CoordinationOptions> = {
     ],
   },
   voters: { is: [Array.isArray, "be a list of node ids"] },
+  needsAllFounders: { default: true },
   votes: { default: true },
   rights: {
     default: false,

@@ -21,13 +21,13 @@ test("the job of the README is done by one of three processes, and by another af
   });
   await writeFile(join(directory, "job.ts"), job);
   const said: string[] = [];
-  const start = (id: string, ...first: string[]): void => {
-    const args = ["--conditions=@coterie/source", "job.ts", id, ...first];
+  const start = (id: string): void => {
+    const args = ["--conditions=@coterie/source", "job.ts", id];
     const child = spawn(process.execPath, args, { cwd: directory, stdio: ["ignore", "pipe", "inherit"] });
     child.stdout.on("data", () => said.push(id));
     children.push(child);
   };
-  for (const id of ["a", "b", "c"]) start(id, "first");
+  for (const id of ["a", "b", "c"]) start(id);
   const someone = async (but?: string): Promise<string> => {
     for (;;) {
       const id = said.find((id) => id !== but);
@@ -36,7 +36,7 @@ test("the job of the README is done by one of three processes, and by another af
     }
   };
   const leader = await someone();
-  // Another process restarts too, so the majority needs a member that has found the voters in its folder.
+  // Another process restarts too, so the majority needs a member that has opened its folder again.
   const restarted = leader === "a" ? "b" : "a";
   const killed = [leader, restarted].map((id) => children["abc".indexOf(id)]!);
   for (const child of killed) child.kill("SIGKILL");

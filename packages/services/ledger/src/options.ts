@@ -86,7 +86,8 @@ export type LedgerLog = ReplicatedLog<Uint8Array, number, null, number>;
 /** Opens this host's member of a replicated log, for example `createRaft`. */
 export type OpenLedgerLog = (
   host: Host,
-  options: LogOptions<Uint8Array, number, null, number> & { readonly voters: readonly NodeId[] },
+  options: LogOptions<Uint8Array, number, null, number> &
+    Pick<SharedLedgerOptions, "voters" | "needsAllFounders">,
 ) => Promise<LedgerLog>;
 
 /** Options of `createSharedLedger`. Durations in milliseconds. */
@@ -96,6 +97,11 @@ export interface SharedLedgerOptions
   readonly log: OpenLedgerLog;
   /** The initial members of the group, including this node. */
   readonly voters: readonly NodeId[];
+  /**
+   * `false` lets a majority of `voters` begin the group. A majority that has lost its folders then begins a second one, so pass it
+   * only for a first start. Default: true.
+   */
+  readonly needsAllFounders?: boolean;
   /**
    * This member's secret key, from `createKey(name)`. Members in the same organization can share a key so that they appear as
    * a single log.
@@ -110,6 +116,7 @@ export interface SharedLedgerOptions
 export const sharedTable: OptionTable<SharedLedgerOptions> = {
   log: { is: [(value) => typeof value === "function", "be a function such as createRaft"] },
   voters: { is: [Array.isArray, "be a list of node ids"] },
+  needsAllFounders: { default: true },
   key: { is: [(value) => typeof value === "string", "be a key from `createKey`"] },
   previousKeys: ledgerTable.previousKeys,
   witnesses: ledgerTable.witnesses,

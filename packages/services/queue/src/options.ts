@@ -40,6 +40,11 @@ export interface QueuesOptions {
   /** The initial members of the group, including this node unless it is non-voting. */
   readonly voters: readonly NodeId[];
   /**
+   * `false` lets a majority of `voters` begin the group. A majority that has lost its folders then begins a second one, so pass it
+   * only for a first start. Default: true.
+   */
+  readonly needsAllFounders?: boolean;
+  /**
    * Set this to `false` for a non-voting node, which keeps a copy of the queues in memory, persists only the list of voters,
    * and forwards its commands to members. Default: true.
    */
@@ -84,6 +89,7 @@ export const queuesTable: OptionTable<QueuesOptions> = {
     ],
   },
   voters: { is: [Array.isArray, "be a list of node ids"] },
+  needsAllFounders: { default: true },
   votes: { default: true },
   folder: {
     default: null,

@@ -22,7 +22,7 @@ export const suite: Suite<Member, Call | Move> = {
   converged: (members) => members.every((member) => isSettled(member, members) && hasItsVotes(member)),
 };
 
-/** No disk is lost in this suite, so a voter without a vote has deleted a replica too early. */
+/** Every voter gets its vote back, also after its folder was replaced. */
 function hasItsVotes({ store }: Member): boolean {
   if (store.base.isRemote) return true;
   return (store.base as Shards).all.every(({ log }) => {

@@ -54,7 +54,8 @@ test("a closed store ends its watches, loses its leases at their deadline, and l
     await world.runFor(60_000);
     t.deepEqual([world.events - events, disposed.lost.aborted, world.failures], [0, false, []]);
     t.regex(watch.ending, /^StoppedError/);
-    t.is(getEventListeners(world.host("n1").failed, "abort").length, 0);
+    // The host's register of groups stays.
+    t.is(getEventListeners(world.host("n1").failed, "abort").length, 1);
   }
 });
 

@@ -8,6 +8,8 @@ import { run } from "./support/run.ts";
 const voters = ["n1", "n2", "n3"];
 const versionsOf = (world) => heldGroupsOf(world.node("n1")).map((group) => group.status().requiredVersion);
 
+const majority = { needsAllFounders: false };
+
 /** Only the first nodes ever start. */
 async function started(nodes: number, optionsOf = (_id: string) => ({})) {
   const start = (host) => createStore(host, { log: createRaft, voters, ...optionsOf(host.id) });
@@ -17,7 +19,7 @@ async function started(nodes: number, optionsOf = (_id: string) => ({})) {
 }
 
 test("floor: the first writes follow the floor in their order, while a member is down", async (t) => {
-  const world = await started(2);
+  const world = await started(2, () => majority);
   const written = await run(world, (store) =>
     Promise.all([
       store.put("a", "1"),
@@ -31,8 +33,14 @@ test("floor: the first writes follow the floor in their order, while a member is
   t.not(heldGroupsOf(world.node("n1"))[0].state.reserveStart, undefined);
 });
 
+test("floor: a write that waits for the first start names the missing voter", async (t) => {
+  const world = await started(2);
+  const { message } = await run(world, (store) => store.put("a", "1").catch((error) => error));
+  t.regex(message, /no answer from n3.*needsAllFounders: false/);
+});
+
 test("floor: all shards get theirs while a member is down", async (t) => {
-  const world = await started(2, () => ({ groups: 2 }));
+  const world = await started(2, () => ({ groups: 2, ...majority }));
   await world.until(() => versionsOf(world).join() === "7,7", 10_000);
   t.deepEqual(versionsOf(world), [7, 7]);
 });
@@ -44,7 +52,15 @@ test("floor: a single group with members stays at 6", async (t) => {
 });
 
 test("floor: a running member without shards keeps the first shard at 6, and holds up no write", async (t) => {
-  const world = await started(3, (id) => ({ groups: id === "n3" ? 1 : 2 }));
+  let groups = 1;
+  const world = await started(3, () => ({ groups }));
+  await world.runFor(3_000);
+  groups = 2;
+  for (const id of ["n1", "n2"]) {
+    world.crash(id);
+    world.start(id);
+  }
+  await world.runFor(1_000);
   await run(world, (store) => store.put("a", "1"));
   await world.runFor(15_000);
   t.deepEqual(versionsOf(world), [6, 7]);

@@ -9,8 +9,8 @@ type Member = Consensus<never, never, never, never>;
 
 /** One change of a group's members. */
 export type MemberChange =
-  /** `add` adds a learner. `restore` makes a voter with a new disk a learner, and promotes it once it has caught up. */
-  | { readonly type: "add" | "promote" | "remove" | "restore"; readonly node: NodeId }
+  /** `add` adds a learner. */
+  | { readonly type: "add" | "promote" | "remove"; readonly node: NodeId }
   /** `joining` catches up first. */
   | { readonly type: "replace"; readonly leaving: NodeId; readonly joining: NodeId }
   /** By default, all other members become learners. */
@@ -34,8 +34,6 @@ export function changeMembers(
       return group.promote(change.node, wait);
     case "remove":
       return group.remove(change.node, wait);
-    case "restore":
-      return group.replace(change.node, change.node, addressOf(change.node), wait);
     case "replace":
       return group.replace(change.leaving, change.joining, addressOf(change.joining), wait);
     case "voters": {
@@ -91,8 +89,16 @@ export class Reconciler<Change extends MemberChange = MemberChange> {
   }
 }
 
-/** Whether a change of the members has begun and is not complete. */
+/** Whether a change of the members has begun and is not complete. That includes listing this member's own folder. */
 export function isChanging(group: Pick<ChangeableGroup, "status" | "inspect">): boolean {
   const { membersIndex, commitIndex } = group.status();
-  return membersIndex > commitIndex || group.inspect?.().members.isJoint === true;
+  const view = group.inspect?.();
+  return membersIndex > commitIndex || view?.members.isJoint === true || view?.isUnconfirmed === true;
+}
+
+/** Whether this member's folder may belong to a voter, but does not count yet. The leader lists it by itself. */
+export function awaitsVote(member: Pick<Member, "status" | "inspect">): boolean {
+  const { voters, isRestoring } = member.status();
+  // An empty folder knows no members, and a copy may know outdated ones.
+  return voters.length === 0 || isRestoring === true || member.inspect().isUnconfirmed === true;
 }

@@ -136,18 +136,16 @@ test("overlaps: a task that goes and comes back while it runs leaves no timer af
   t.deepEqual(began, [20]);
 });
 
-const restoresVote = test.macro(async (t, options: object) => {
+test("overlaps: a leader promotes a wanted learner that has caught up, and looks again after it has waited", async (t) => {
   const [clock, changes] = [new ManualClock(), []];
-  const group = { voters: ["a", "b", "c"], learners: ["d"], isUncounted: false, matched: 0, fails: false };
+  const group = { voters: ["a", "b"], learners: ["c", "d"], matched: 0, fails: false };
   let [receive, barriers] = [undefined, 0];
   const member = {
-    on: () => () => {},
     status: () => ({ ...group, role: "leader", membersIndex: 7 }),
     inspect() {
       const { voters, learners } = group;
       const members = { all: [...voters, ...learners], learners, isVoter: (id) => voters.includes(id) };
-      const [isUncounted, matchIndex] = [() => group.isUncounted, () => group.matched];
-      return { id: "a", leader: "a", commitIndex: 9, members, isUncounted, matchIndex };
+      return { id: "a", leader: "a", commitIndex: 9, members, matchIndex: () => group.matched };
     },
     barrier: () => ++barriers && sleep(clock, 700),
     async changeMembers({ voters, learners, expect }) {
@@ -158,7 +156,7 @@ const restoresVote = test.macro(async (t, options: object) => {
   };
   const channel = { receive: (listener) => (receive = listener), send() {}, [Symbol.dispose]() {} };
   const host = { id: "a", clock, warn() {}, transport: { open: () => channel } };
-  const keeper = VoteKeeper.open(host, member, { group: "g", ...options });
+  const keeper = VoteKeeper.open(host, member, { group: "g", voters: () => ["a", "b", "c"] });
   const report = async (state, facts = {}, count = 6) => {
     Object.assign(group, facts);
     for (const _ of upTo(count)) {
@@ -168,13 +166,11 @@ const restoresVote = test.macro(async (t, options: object) => {
     }
     return changes.splice(0);
   };
-  t.deepEqual([await report("emptied"), barriers], [[], 0], "the report may be outdated");
-  t.deepEqual([await report("emptied", { isUncounted: true }, 2), barriers], [[], 1]);
-  t.deepEqual([await report("voter"), keeper.isVoting("c")], [[], true], "the report has changed meanwhile");
-  t.deepEqual(await report("emptied", { fails: true }), []);
-  t.deepEqual(await report("emptied", { fails: false }), ["ab dc 7"]);
-  t.deepEqual(await report("learner", { matched: 9 }), [], "the member is not counted yet");
-  t.deepEqual(await report("learner", { isUncounted: false, matched: 8 }), [], "the member is behind");
+  t.deepEqual([await report("unconfirmed", { matched: 9 }), barriers], [[], 0], "it knows no members yet");
+  t.deepEqual([await report("learner", {}, 1), barriers], [[], 1]);
+  t.deepEqual(await report("stopped"), [], "the report has changed meanwhile");
+  t.deepEqual(await report("learner", { fails: true }), []);
+  t.deepEqual(await report("learner", { fails: false, matched: 8 }), [], "the member is behind");
   t.deepEqual(await report("learner", { matched: 9 }), ["abc d 7"]);
   await report("voter", {}, 1);
   for (const [ms, isVoting] of [
@@ -187,11 +183,6 @@ const restoresVote = test.macro(async (t, options: object) => {
   keeper[Symbol.dispose]();
   t.is(clock.alarms.size, 0);
 });
-
-test("overlaps: a leader restores a vote in two steps, and looks again after it has waited", restoresVote, {
-  voters: () => ["a", "b", "c"],
-});
-test("overlaps: a leader restores a vote without a list of the voters", restoresVote, {});
 
 test("overlaps: the waits of closing parts add up only if their group may answer", async (t) => {
   const cases = [

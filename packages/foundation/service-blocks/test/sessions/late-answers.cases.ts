@@ -188,11 +188,10 @@ test("a wait for work says whether the work has ended, in any way, and the first
 /** The keeper of the votes on member `a` of a group with the voters `a` and `b`, and the learner `c`. */
 function voting(facts, wanted = ["a", "b", "c"]) {
   const [clock, sent, changes] = [new ManualClock(), [], []];
-  const { voters = ["a", "b"], learners = ["c"], isJoint, lostDiskSeenBy, ...inspected } = facts;
+  const { voters = ["a", "b"], learners = ["c"], isJoint, isRestoring, ...inspected } = facts;
   const members = { all: [...voters, ...learners], learners, isJoint, isVoter: (id) => voters.includes(id) };
   const member = {
-    on: () => () => sent.push("ignores events"),
-    status: () => ({ voters, learners, lostDiskSeenBy, role: inspected.role }),
+    status: () => ({ voters, learners, isRestoring, role: inspected.role }),
     inspect: () => ({ id: "a", leader: "b", commitIndex: 9, matchIndex: () => 9, members, ...inspected }),
     barrier: async () => {},
     changeMembers: async (change) => changes.push(change),
@@ -213,8 +212,8 @@ test("a member tells the others whether its vote counts, and that it has stopped
   for (const [facts, wanted, report, awaitsVote] of [
     [{}, [], "b voter,c voter", false],
     [{ isUnconfirmed: true }, [], "b unconfirmed,c unconfirmed", true],
-    [{ isUnconfirmed: true, lostDiskSeenBy: "b" }, [], "b emptied,c emptied", true],
-    [{ isUnconfirmed: true, voters: [], learners: [] }, ["a"], "b emptied", true],
+    [{ isRestoring: true }, [], "b unconfirmed,c unconfirmed", true],
+    [{ voters: [], learners: [] }, [], "b unconfirmed", true],
     [{ voters: ["b"], learners: ["a"] }, ["a"], "b learner", true],
     [{ voters: ["b"], learners: ["a"] }, ["b"], "b learner", false],
   ]) {
@@ -224,12 +223,12 @@ test("a member tells the others whether its vote counts, and that it has stopped
       [report, awaitsVote, report.endsWith("voter")],
     );
     for (const _ of [1, 2]) keeper[Symbol.dispose]();
-    t.is(sent.join(), `ignores events,${report.replaceAll(/ \w+/g, " stopped")},closed`);
+    t.is(sent.join(), `${report.replaceAll(/ \w+/g, " stopped")},closed`);
   }
   t.is(VoteKeeper.open({}, { status() {} }, {}), undefined);
 });
 
-test("only a leader outside a joint change restores a vote, and only for a member that runs", async (t) => {
+test("only a leader outside a joint change promotes a learner, and only for a member that runs", async (t) => {
   for (const [facts, count] of [
     [{ role: "leader" }, 1],
     [{ role: "follower" }, 0],

@@ -19,7 +19,7 @@ export async function createCoordination(
 ): Promise<Coordination & Closable> {
   requireHost("createCoordination", host);
   const chosen = chooseOptions("createCoordination", options, coordinationTable);
-  const { log: openLog, voters, votes, group, timeoutMs } = chosen;
+  const { log: openLog, voters, votes, group, timeoutMs, needsAllFounders } = chosen;
   const settings = timesOf(options, chosen);
   const isMember = membersOf(host.id, chosen);
   if (isMember?.(host.id) === false) {
@@ -49,7 +49,7 @@ export async function createCoordination(
   const { log, followers } = await openGroup(
     host,
     openLog,
-    { votes, group, voters, stateMachine, timeoutMs, ...(isMember && { isMember }) },
+    { votes, group, voters, stateMachine, timeoutMs, needsAllFounders, ...(isMember && { isMember }) },
     (member) => {
       longPoll = new LocalLongPoll(member, host.clock);
       return clientRequests(member, host.clock, longPoll, isMember);

@@ -17,7 +17,7 @@ export async function createSharedLedger(
   options: SharedLedgerOptions,
 ): Promise<Ledger & Closable> {
   const chosen = chooseOptions("createSharedLedger", options, sharedTable, LedgerOptionError);
-  const { log: openLog, voters, group, timeoutMs, key, previousKeys, ...rest } = chosen;
+  const { log: openLog, voters, needsAllFounders, group, timeoutMs, key, previousKeys, ...rest } = chosen;
   const keys = readLogKeys(key, previousKeys);
   requireHost("createSharedLedger", host);
   const { signer } = keys;
@@ -28,7 +28,9 @@ export async function createSharedLedger(
   const settings = { ...rest, name: signer.verifier.name, sync: true };
   const machine = new LedgerMachine(disk, { clock, ...keys, settings, writer });
   writer.machine = machine;
-  writer.log = await openLog(host, { group, voters, stateMachine: machine, timeoutMs });
+  // Not every log has this option.
+  const founding = !needsAllFounders && { needsAllFounders };
+  writer.log = await openLog(host, { group, voters, stateMachine: machine, timeoutMs, ...founding });
   const { merkleLog, publisher } = machine;
   const fail = (cause: Error): void => host.fail(cause);
   const onPersonalData = (): void =>

@@ -120,6 +120,7 @@ class Group {
     for (const [i, id] of ids.entries()) {
       world.crash(id);
       world.restore(id, copies[i]!);
+      world.adopt(id);
     }
     for (const id of ids) world.start(id);
   }

@@ -56,12 +56,12 @@ export async function openQueues(
 ): Promise<QueuesNode> {
   const chosen = chooseOptions("createQueues", options, queuesTable);
   requireHost("createQueues", host);
-  const { log: openLog, voters, votes, folder, group, timeoutMs } = chosen;
+  const { log: openLog, voters, votes, folder, group, timeoutMs, needsAllFounders } = chosen;
   const machine = given ?? queuesMachine(host, group, votes ? folder : undefined);
   presumeVersion(machine, queuesFloor);
   // With two journal writes at a time, messages wait less while the disk is still writing earlier entries.
   const settings = { votes, group, voters, stateMachine: machine, timeoutMs, journalWritesMax: 2 };
-  const { log, followers } = await openGroup(host, openLog, settings);
+  const { log, followers } = await openGroup(host, openLog, { ...settings, needsAllFounders });
   return new QueuesNode(host, machine, log, chosen, followers);
 }
 

@@ -32,7 +32,13 @@ test("a message is published to all matching queues or none, and consumers see i
 test("a queue of another cluster can be opened by its name", async (t) => {
   const folder = temporaryFolder(t);
   const start = (id: string) =>
-    createHost({ id, cluster: id, listen: "tcp://127.0.0.1:*", directory: join(folder, id) });
+    createHost({
+      id,
+      cluster: id,
+      sameClusterOnly: false,
+      listen: "tcp://127.0.0.1:*",
+      directory: join(folder, id),
+    });
   await using paris = await start("p");
   await using berlin = await start("b");
   paris.transport.connect("b", berlin.transport.address);

@@ -164,6 +164,8 @@ test("the gateway's clock decides on dates and ages", async (t) => {
 
 test("while a member is down, a client can do what a node can do", async (t) => {
   const { world, ask, state } = await open("behind", { gateways: 3 });
+  // The first start needs all voters.
+  await world.until(() => world.node("g1").queues.log.status().term > 0, 10_000);
   world.crash("g3");
   await ask("a", async (queues) => (await queues.open("q")).put("x", { id: "x", key: "k" }));
   t.is(await ask("a", (queues) => queues.existing("q").purge()), 1);

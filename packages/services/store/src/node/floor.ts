@@ -3,6 +3,7 @@ import { type FollowedLog, presumeVersion } from "@coterie/log-engine";
 import { VersionFloor } from "@coterie/service-blocks/internal";
 import type { Command, Query, Result } from "../core/commands.ts";
 import type { StoreMachine } from "../core/machine.ts";
+import type { Changeable } from "./replicas/voters.ts";
 
 /** The version that every member has, even one that is down. With shards, it is one higher. */
 export const storeFloor = 6;
@@ -39,7 +40,12 @@ export class Floor {
       });
     const stepTo = (version: number): VersionFloor<Command> =>
       new VersionFloor<Command>(clock, {
-        log: { barrier, propose: (command, wait) => log.propose(command, wait), status: () => log.status() },
+        log: {
+          barrier,
+          propose: (command, wait) => log.propose(command, wait),
+          status: () => log.status(),
+          inspect: () => (log as Partial<Changeable>).inspect?.() ?? {},
+        },
         missing() {
           // A node without a vote does not know the group's version. Its copy shows whether the rules for writes are current.
           const { requiredVersion = machine.state.reserveStart === undefined ? 0 : version } = log.status();

@@ -199,18 +199,15 @@ export async function openStore(
     // A node that is not an initial member of a shard may join later. Such a node opens the shard without voters.
     if (!members && voters.includes(host.id) && !first.includes(host.id))
       return { replica, opened: undefined };
-    const openWith = (voters: readonly NodeId[]): Promise<GroupParts> =>
+    const openWith = (founding: Pick<GroupOptions, "voters" | "needsAllFounders">): Promise<GroupParts> =>
       folder === undefined
-        ? openInMemory(host, openLog, { ...own, voters, votes }, machineOf(i) as Machine)
-        : openOnDisk(host, openLog, { ...own, voters }, diskMachine(host, folder, name, limits, i));
+        ? openInMemory(host, openLog, { ...own, ...founding, votes }, machineOf(i) as Machine)
+        : openOnDisk(host, openLog, { ...own, ...founding }, diskMachine(host, folder, name, limits, i));
     const open = async (): Promise<GroupParts> => {
-      if (!first.includes(host.id)) return openWith([]);
-      if (!(await hasLeftShard(host, name))) return openWith(first);
-      return openWith([]).catch((error: Error) => {
-        // After a crash just before the deletion, the log still exists, and may insist on its first voters.
-        if (error.name === "GroupStateError") return openWith(first);
-        throw error;
-      });
+      if (!first.includes(host.id)) return openWith({ voters: [] });
+      // Its empty log must not let another first voter with an empty folder begin the shard again.
+      if (await hasLeftShard(host, name)) return openWith({ voters: [], needsAllFounders: false });
+      return openWith({ voters: first });
     };
     return { replica: { ...replica, open }, opened: await open() };
   });

@@ -29,6 +29,7 @@ async function cluster(seed, { accessOf, settings = { groups: 2 }, gateways = ["
   const world = new World({
     seed,
     nodes: ["n1", "g1", "g2", "m1"],
+    machines: { peers: () => ["n1", ...gateways] },
     async start(host) {
       if (host.id === "n1")
         return remoteStore(host, Object.assign(client, simulatedLink(host, gateways)).link);

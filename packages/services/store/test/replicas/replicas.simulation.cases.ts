@@ -25,7 +25,7 @@ async function shard(voters, { reportsCommits = true } = {}) {
       const member = raised(log.open(host, machine));
       const status = member.status.bind(member);
       const inspect = () => ({
-        members: { index: scene.membersIndex, all: scene.voters, voters: scene.voters, learners: [] },
+        members: { changedAt: scene.membersIndex, all: scene.voters, voters: scene.voters, learners: [] },
         commitIndex: scene.committed,
       });
       note("open");

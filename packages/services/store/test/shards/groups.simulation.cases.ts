@@ -390,6 +390,38 @@ test("with members, a replica that has lost its disk gets its vote back", async 
   await t.notThrowsAsync(put("n2"));
 });
 
+test("a first voter with an empty folder does not begin a shard again that has moved to other nodes", async (t) => {
+  const [first, later] = [
+    ["n1", "n2", "n3"],
+    ["n4", "n5", "n6"],
+  ];
+  let members = first;
+  const world = new World<Store>({
+    seed: 13,
+    nodes: 6,
+    // The nodes know each other only through `members`.
+    machines: { peers: () => [] },
+    start: (host) =>
+      createStore(host, { log: calmRaft, voters: first, members: () => members.map((id) => ({ id })) }),
+  });
+  const call = (id: string, act) => run(world, act, id);
+  await world.until(() => world.node("n1")?.status().leader != null, 10_000);
+  await call("n1", (store) => store.put("key", "value"));
+  members = later;
+  t.true(
+    await world.until(() => first.every((id) => world.platter(id).list("").includes("left-shards")), 60_000),
+  );
+  await world.runFor(500);
+  for (const id of world.ids) world.crash(id);
+  world.wipe("n1");
+  for (const id of first) world.start(id);
+  await world.runFor(10_000);
+  t.is(world.node("n1")!.status().leader, null);
+  for (const id of later) world.start(id);
+  await world.runFor(2_000);
+  t.is((await call("n1", (store) => store.get("key")))?.value, "value");
+});
+
 test("members can be replaced group by group while the store is used [slow]", async (t) => {
   const members: Record<string, Raft<never, never, never, never>[]> = {};
   const world = new World<Store>({

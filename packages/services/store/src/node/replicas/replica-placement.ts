@@ -1,6 +1,6 @@
 import type { Cancel, Host } from "@coterie/host";
 import { syncResult } from "@coterie/node-kit";
-import { changeMembers, type MemberChange, uncountedVoter } from "@coterie/service-blocks/internal";
+import { changeMembers, type MemberChange } from "@coterie/service-blocks/internal";
 import { type Candidate, placeReplicas } from "../../core/shards/placement.ts";
 import { StoreOptionError } from "../../errors.ts";
 import type { ShardReplica } from "./shard-replica.ts";
@@ -140,8 +140,6 @@ export class ReplicaPlacement {
     // Learners that are no longer planned as members are removed first.
     const unwanted = learners.find((id) => !wanted.includes(id));
     if (unwanted !== undefined) return { type: "remove", node: unwanted };
-    const lost = uncountedVoter(log, wanted, this.#host.clock.now());
-    if (lost !== undefined) return { type: "restore", node: lost };
     const joining = wanted.find((id) => !voters.includes(id));
     if (joining !== undefined && !learners.includes(joining)) return { type: "add", node: joining };
     const leaving = nextToLeave(log, wanted);

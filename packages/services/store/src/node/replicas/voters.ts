@@ -29,7 +29,9 @@ export function isVoter(log: Log, id: NodeId): boolean {
 export function settledAt(log: Changeable): number | null | undefined {
   if (!log.inspect) return undefined;
   const { members, commitIndex } = log.inspect();
-  return members.isJoint || members.index > commitIndex ? null : members.index;
+  return (members.isJoint && !members.isRenewing) || members.changedAt > commitIndex
+    ? null
+    : members.changedAt;
 }
 
 /** The next member to remove; undefined if there is none, or if the replacement is not a learner yet. */
