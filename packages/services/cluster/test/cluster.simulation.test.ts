@@ -14,6 +14,7 @@ import "./recovery/damaged-logs.cases.ts";
 import "./deployed/deployed.cases.ts";
 import "./deployed/windows.cases.ts";
 import "./node/founding/first-start.cases.ts";
+import "./node/founding/folders.cases.ts";
 import "./node/founding/founding.cases.ts";
 import "./node/members/in-memory.cases.ts";
 import "./metrics/job-metrics.cases.ts";
@@ -71,11 +72,7 @@ test("a node that comes back with an empty disk gets its data and its vote back"
   nodes.world.wipe("a");
   await nodes.start("a");
   t.true(await nodes.up("a"));
-  const isRestored = (group) => nodes.decisions.includes(`${group}: a has started with an empty disk`);
-  t.true(
-    await nodes.world.until(() => isRestored("cluster") && isRestored("store"), 60_000),
-    `${nodes.decisions}`,
-  );
+  await nodes.ask("a", (cluster: ClusterHandle) => cluster.ready());
   nodes.world.crash("b");
   t.is(await nodes.ask("a", greeting), "hello");
 });

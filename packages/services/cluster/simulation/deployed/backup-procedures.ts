@@ -13,7 +13,7 @@ import {
 } from "./progress.ts";
 import { isWorker, retentionMs, retentionOf } from "./settings.ts";
 
-/** Folders that have moved to other disks have a new identity. Their backup goes on. */
+/** Folders that have moved to other disks have a new identity. They wait to be adopted, unless the node is alone. Their backup goes on. */
 export async function moveFolders(deployment: Deployment): Promise<void> {
   const { world, random, nodes, clients } = deployment;
   const how = pick(random, ["close", "power"] as const);
@@ -21,12 +21,30 @@ export async function moveFolders(deployment: Deployment): Promise<void> {
   await Promise.all(clients.map((id) => deployment.stop(id, "close")));
   await Promise.all(nodes.map((id) => deployment.stop(id, how)));
   deployment.mark = "the second place";
+  for (const id of nodes) world.restore(id, world.backUp(id));
   await deployment.sleep(500);
+  if (nodes.length > 1) await adoptFolders(deployment);
   for (const id of [...nodes, ...clients]) world.start(id);
   await nodesHeal(deployment);
   await callsSucceed(deployment);
   await backupCatchesUp(deployment);
   deployment.did("back up moved folders");
+}
+
+async function adoptFolders(deployment: Deployment): Promise<void> {
+  const { world, nodes, log } = deployment;
+  const before = log.length;
+  for (const id of nodes) world.start(id);
+  await deployment.until("no advice", () =>
+    log.slice(before).some((line) => line.includes("command adopt")) ? undefined : "no node names adopt",
+  );
+  const running = nodes.find((id) => deployment.status(id));
+  if (running) throw new Violation("audit", `the copy of ${running} runs without an adoption`);
+  for (const id of nodes) {
+    world.crash(id, "process");
+    world.adopt(id);
+  }
+  deployment.did("adopt");
 }
 
 /** An object that a restore needs vanishes. The cluster uploads a full copy, although none is due. */

@@ -54,6 +54,8 @@ export class Deployment implements Environment {
   history: Operation<Call>[] = [];
   /** Nodes on whose disk a bit has flipped. */
   readonly damaged: Set<NodeId> = new Set();
+  /** An earlier copy of each node's folder. */
+  readonly copies: Map<NodeId, ReturnType<World<Process>["backUp"]>> = new Map();
   /** Created tokens by their texts, with the times at which their creation and revocation were confirmed. */
   readonly tokens: Map<string, { readonly createdAt: number; revokedAt?: number }> = new Map();
   /** The latest backup file, and when it was taken. */

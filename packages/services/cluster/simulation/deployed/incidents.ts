@@ -33,23 +33,30 @@ export function addNodes(deployment: Deployment, ids: readonly NodeId[]): void {
   for (const id of ids) deployment.world.start(id);
 }
 
+type Loss = "wipe" | "rot" | "revert";
+
 /** Data survives the loss of one disk at a time, once every group has three voters. */
-export async function loseData(
-  deployment: Deployment,
-  id: NodeId,
-  how: "wipe" | "rot",
-  downMs: number,
-): Promise<void> {
-  const { world } = deployment;
+async function loseData(deployment: Deployment, id: NodeId, how: Loss, downMs: number): Promise<void> {
   const groups = deployment.nodes.flatMap((one) => Object.values(deployment.status(one)?.groups ?? {}));
   const isReplicated = groups.every(({ voters, isChanging }) => voters.length >= 3 && !isChanging);
   if (deployment.rebuilding || !isReplicated || !(deployment.isCalm || deployment.founders.length === 3))
     return;
   deployment.rebuilding = id;
+  await replaceData(deployment, id, how, downMs);
+}
+
+export async function replaceData(
+  deployment: Deployment,
+  id: NodeId,
+  how: Loss,
+  downMs: number,
+): Promise<void> {
+  const { world } = deployment;
   deployment.did(how, id);
   world.crash(id);
   deployment.loseEditsOf(id);
   if (how === "wipe") world.wipe(id);
+  else if (how === "revert") world.restore(id, deployment.copies.get(id) ?? world.backUp(id));
   else {
     deployment.damaged.add(id);
     deployment.note(id, `a bit flips: ${JSON.stringify(world.platter(id).rot())}`);
@@ -104,7 +111,7 @@ export const incidents = {
   "take a backup file": (deployment, id, random) => takeFile(deployment, pick(random, [id, "admin"])),
   "use a token": (deployment, _, random) => useToken(deployment, pick(random, ["keep", "revoke"] as const)),
   "lose data": (deployment, id, random) =>
-    loseData(deployment, id, pick(random, ["wipe", "rot"] as const), someTime(random)),
+    loseData(deployment, id, pick(random, ["wipe", "rot", "revert"] as const), someTime(random)),
   async "change the members"(deployment, id, random) {
     const { nodes } = deployment;
     if (nodes.length <= 3) {

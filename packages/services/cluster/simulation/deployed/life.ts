@@ -64,9 +64,18 @@ export class Life {
         world.at(step.atMs, () =>
           this.#steps.push(this.#take(step.call, step.node).catch((error) => this.#fail(error))),
         );
+    this.#copyFolders();
     for (const step of this.#plan.steps) this.#deployment.skewMs += Math.abs(gainOf(step)) + lagOf(step);
     if (settings.largeBurst === "at a fault") this.#steps.push(this.#burstAtFault());
     await play(stage, () => this.#live().catch((error) => this.#fail(error)), lifeMsMax);
+  }
+
+  /** Many copies are from before the cluster or its services began. */
+  #copyFolders(): void {
+    const { world, nodes, copies } = this.#deployment;
+    const random = world.random.fork("copies");
+    for (const id of nodes)
+      world.at(Math.floor(this.#plan.durationMs ** random.float()), () => copies.set(id, world.backUp(id)));
   }
 
   /** The links and disks get their drawn faults only when the plan's steps begin. */

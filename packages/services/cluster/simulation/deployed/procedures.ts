@@ -2,7 +2,7 @@
 import { pick } from "@coterie/simulation";
 import { denyDeletes, loseObject, mergeSegments, moveFolders, stayIdle } from "./backup-procedures.ts";
 import { type Deployment, Violation } from "./deployment.ts";
-import { addNodes, loseData } from "./incidents.ts";
+import { addNodes, replaceData } from "./incidents.ts";
 import { callsSucceed, nodesHeal, outage, restartCleanly } from "./progress.ts";
 import { type DeployedSettings, quotaBytes, spares } from "./settings.ts";
 import { crowdDisk, finishRuns, overwrite, workOffBacklog } from "./space-procedures.ts";
@@ -48,13 +48,19 @@ async function replaceNode(deployment: Deployment): Promise<void> {
   });
 }
 
+/** Like a rolling update with empty or older volumes, which waits only until each node is ready. */
 async function loseDisks(deployment: Deployment): Promise<void> {
   // A flipped bit may not have been found yet.
   const ids = new Set([...deployment.damaged, ...deployment.nodes]);
-  for (const id of [...ids].slice(0, 2)) {
-    await Promise.all([loseData(deployment, id, "wipe", 500), callsSucceed(deployment)]);
-    await nodesHeal(deployment);
-  }
+  const replaceAll = async (): Promise<void> => {
+    for (const id of [...ids].slice(0, 3)) {
+      await replaceData(deployment, id, pick(deployment.random, ["wipe", "wipe", "revert"] as const), 500);
+      await deployment.until("no healing", () =>
+        deployment.probe(id, ({ cluster }) => cluster.ready({ timeoutMs: 5_000 }).then(() => undefined)),
+      );
+    }
+  };
+  await Promise.all([deployment.nodes.length >= 3 && replaceAll(), callsSucceed(deployment)]);
 }
 
 /** The second round shows whether the first has given its room back. */

@@ -66,8 +66,9 @@ export async function startNode(
   const log = (text: string): void => environment.note(process.host.id, text);
   const host = inStep(Object.assign(process.host, { warn: log }));
   serveClients(process.host, () => process.node?.gateway);
+  const seeds = (host.id === environment.staging ? [] : nodes).map(simulatedAddress);
   const membership = createMembership(host, {
-    seeds: (host.id === environment.staging ? [] : nodes).map(simulatedAddress),
+    seeds,
     seedsAtOnce: 4,
     settings: { probeIntervalMs: 2_000 },
   });
@@ -75,6 +76,7 @@ export async function startNode(
   const options: NodeStartOptions = {
     ...{ ...own, voters, replaceAfterMs, log },
     steadyMs: 1_000,
+    peerAddresses: async () => ({ fixed: seeds }),
     stateFolder: "state",
     measure: () => measureMachine({ data: ".", store: "state", queues: "state" }, host),
     store: { shards },

@@ -2,20 +2,15 @@ import type { NodeId } from "@coterie/host";
 import { oddUpTo } from "./next-change.ts";
 import type { Sizes } from "./quota.ts";
 
-/** The founders of a cluster, each with the id of the disk that it had when the cluster began. */
-export type Charter = Readonly<Record<NodeId, string>>;
-
 /** What a node tells another node that starts with an empty disk. */
 export interface Introduction {
-  /** The random id of the node's disk. */
-  readonly disk: string;
   /** The founders in the node's settings, until it has decided how it starts. */
   readonly founders: readonly NodeId[];
-  /** Set on founders once they have agreed. */
-  readonly charter?: Charter | undefined;
-  /** The version of the cluster's record that the node has. With a charter: the version that all its founders have. */
+  /** The first voters of the cluster that the node has decided to begin. */
+  readonly voters?: readonly NodeId[] | undefined;
+  /** The version of the cluster's record that the node has. With `voters`: the version that all of them have. */
   readonly recordVersion?: number | undefined;
-  /** Whether the node is a member of a cluster. */
+  /** Whether the node has had a cluster's record from a leader. */
   readonly isMember: boolean;
   /** Whether the node's settings name a backup, or its cluster began from one. */
   readonly restores?: boolean | undefined;
@@ -31,31 +26,25 @@ export interface Introduction {
 
 export type FirstStep =
   /** Start as one of the first voters. */
-  | { readonly type: "found"; readonly charter: Charter }
+  | { readonly type: "found"; readonly voters: readonly NodeId[] }
   /** Start without a vote, and wait to be added. */
   | { readonly type: "join" }
-  /** All founders are new. Ask again: if the answers are the same, the cluster begins. */
-  | { readonly type: "confirm"; readonly charter: Charter }
   | { readonly type: "wait"; readonly reason: string };
 
 /**
  * Decides how a node with an empty disk starts. `answers` has an entry for each node that is up, including this node; undefined
- * if the node did not answer. `proposed` is the charter of the previous round, if that round ended with `confirm`.
+ * if the node did not answer.
  *
- * A cluster begins only if all founders answer. A majority would not be enough: a founder that has lost its disk and one that
- * has never run could not know that the third founder has data. Two equal rounds prove that all founders' disks were new at the
- * same moment, so no earlier charter can have had a majority.
+ * The log begins a history only if all its first voters are empty. It does not know the other founders, nor the nodes that gossip
+ * has found, which may have the data. So all of these must answer first.
  */
-export function firstStep(
-  id: NodeId,
-  answers: ReadonlyMap<NodeId, Introduction | undefined>,
-  proposed: Charter | undefined,
-): FirstStep {
+export function firstStep(id: NodeId, answers: ReadonlyMap<NodeId, Introduction | undefined>): FirstStep {
   const own = answers.get(id)!;
   const all = [...answers];
-  const named = all.find(([, answer]) => answer?.charter?.[id] === own.disk);
-  if (named) return { type: "found", charter: named[1]!.charter! };
-  if (all.some(([, answer]) => answer?.isMember || answer?.charter)) return { type: "join" };
+  if (all.some(([, answer]) => answer?.isMember)) return { type: "join" };
+  const decided = all.find(([, answer]) => answer?.voters)?.[1]?.voters;
+  if (decided && !decided.includes(id)) return { type: "join" };
+  if (decided) return waitForSilent(decided, answers) ?? { type: "found", voters: decided };
 
   const obstacle = all.find(([, answer]) => answer?.obstacle)?.[1]?.obstacle;
   if (obstacle !== undefined) return { type: "wait", reason: obstacle };
@@ -63,12 +52,8 @@ export function firstStep(
   const { founders } = own;
   if (!founders.includes(id))
     return { type: "wait", reason: "It is not a founder, and has found no node that has begun a cluster." };
-  const silent = [...new Set([...founders, ...answers.keys()])].filter((node) => !answers.get(node));
-  if (silent.length > 0)
-    return {
-      type: "wait",
-      reason: `A new cluster begins once all founders are up, and there is no answer from ${silent.join(", ")}.`,
-    };
+  const wait = waitForSilent([...founders, ...answers.keys()], answers);
+  if (wait) return wait;
   // Nodes that have a backup and no list of founders are all their own founders.
   const restoresAlone = (node: NodeId): boolean =>
     answers.get(node)!.restores === true && answers.get(node)!.founders.join() === node;
@@ -85,18 +70,25 @@ export function firstStep(
   const voters = firstVotersAmong(rivals.length > 0 ? rivals : founders, (node) => answers.get(node)!);
   if (!voters.includes(id))
     return { type: "wait", reason: `It joins once the cluster has begun on ${voters.join(", ")}.` };
-  const charter = Object.fromEntries(voters.map((node) => [node, answers.get(node)!.disk]));
-  const isConfirmed = voters.every((node) => proposed?.[node] === charter[node]);
-  return { type: isConfirmed ? "found" : "confirm", charter };
+  return { type: "found", voters };
 }
 
-/** The version of the cluster's record that all founders of a charter have. 0 if that is not known. */
+function waitForSilent(
+  nodes: readonly NodeId[],
+  answers: ReadonlyMap<NodeId, unknown>,
+): FirstStep | undefined {
+  const silent = [...new Set(nodes)].filter((node) => !answers.get(node)).join(", ");
+  const reason = `A new cluster begins once all founders are up, and there is no answer from ${silent}.`;
+  return silent === "" ? undefined : { type: "wait", reason };
+}
+
+/** The version of the cluster's record that all first voters have. 0 if that is not known. */
 export function versionOfFounders(
-  charter: Charter,
+  voters: readonly NodeId[],
   answers: ReadonlyMap<NodeId, Introduction | undefined>,
 ): number {
-  const founders = Object.keys(charter).map((id) => answers.get(id));
-  const agreed = founders.filter((answer) => answer?.charter);
+  const founders = voters.map((id) => answers.get(id));
+  const agreed = founders.filter((answer) => answer?.voters);
   return Math.min(...(agreed.length > 0 ? agreed : founders).map((answer) => answer?.recordVersion ?? 0));
 }
 

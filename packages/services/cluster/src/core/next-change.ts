@@ -9,8 +9,6 @@ export interface KnownNode {
   readonly forMs: number;
   /** Whether the node was told to leave the cluster. */
   readonly isLeaving: boolean;
-  /** Whether the node has started with an empty disk, so that its vote in the group does not count. */
-  readonly hasLostVote: boolean;
   /** Whether the node has almost all of the group's log. A voter that is far behind would delay writes. */
   readonly hasCaughtUp: boolean;
   /** Whether the node keeps its data when it stops. Undefined if gossip does not know the node. */
@@ -43,7 +41,7 @@ export interface VoterSettings {
 
 /** A change of a group's members, and the reason for it. */
 export type Change = { readonly reason: string } & (
-  | { readonly type: "add" | "remove" | "restore"; readonly node: NodeId }
+  | { readonly type: "add" | "remove"; readonly node: NodeId }
   | { readonly type: "replace"; readonly leaving: NodeId; readonly joining: NodeId }
   | { readonly type: "voters"; readonly voters: readonly NodeId[] }
 );
@@ -70,8 +68,7 @@ export function nextChange(
     ({ id, hasDisk, isAlive }) => hasDisk && (voters.includes(id) || (isAlive && learners.includes(id))),
   );
   const lacksDisk = (id: NodeId): boolean => hasDisks && known.get(id)?.hasDisk === false;
-  const mayVote = ({ id, isAlive, isLeaving, hasLostVote }: KnownNode): boolean =>
-    isAlive && !isLeaving && !hasLostVote && !lacksDisk(id);
+  const mayVote = ({ id, isAlive, isLeaving }: KnownNode): boolean => isAlive && !isLeaving && !lacksDisk(id);
   const isPreferred = (id: NodeId): boolean => preferred?.includes(id) === true;
   const byPreference = (a: NodeId, b: NodeId): number =>
     Number(isPreferred(b)) - Number(isPreferred(a)) || (a < b ? -1 : 1);
@@ -85,11 +82,6 @@ export function nextChange(
   const spares = idsOf(
     candidates.filter(({ forMs, hasCaughtUp }) => forMs >= settings.steadyMs && hasCaughtUp),
   );
-
-  const lost = nodes.find(
-    ({ id, isAlive, hasLostVote }) => voters.includes(id) && isAlive && hasLostVote && !lacksDisk(id),
-  );
-  if (lost) return { type: "restore", node: lost.id, reason: `${lost.id} has started with an empty disk` };
 
   const isMember = (id: NodeId): boolean => voters.includes(id) || learners.includes(id);
   const added = nodes.find(({ id, isAlive, isLeaving }) => isAlive && !isLeaving && !isMember(id));

@@ -236,7 +236,7 @@ export class ClusterNode implements ClusterHandle {
   }
 
   metrics(): Readonly<Record<string, number>> {
-    const { groups, services, quotas, backups, life, readiness, meter } = this.#parts;
+    const { groups, services, quotas, backups, life, readiness, meter, used } = this.#parts;
     const ofGroups = [...groups].flatMap(([name, group]) =>
       Object.entries(group.metrics()).map(([metric, value]) => [`raft_${name}_${metric}`, value] as const),
     );
@@ -246,7 +246,9 @@ export class ClusterNode implements ClusterHandle {
       ...services.metrics(),
       ...quotas.disk.metrics(),
       ...backups.continuous?.metrics(),
-      cluster_ready: Number(this.#hasJoined && !this.#closed && !life.isRemoved && readiness.isWorking()),
+      cluster_ready: Number(
+        this.#hasJoined && !this.#closed && !life.isRemoved && used.areOpen && readiness.isWorking(),
+      ),
       cluster_work_problems: meter.problems.length,
       ...memberMetrics(this.status()),
     };

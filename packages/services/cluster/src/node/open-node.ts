@@ -34,7 +34,7 @@ import {
 import { withTokenVariable } from "../tokens/token-options.ts";
 import { inStep } from "./aligned-clock.ts";
 import type { ClusterNode } from "./cluster-node.ts";
-import { addressesOfSeeds, greetSeeds } from "./founding/seed-search.ts";
+import { addressesOfSeeds, greetSeeds, type SeedAddresses } from "./founding/seed-search.ts";
 import { withoutMemberLines } from "./members/without-member-lines.ts";
 import { measureMachine } from "./quota/capacity.ts";
 import { startNode } from "./start-cluster.ts";
@@ -59,7 +59,7 @@ export interface NodeMode {
 /** The log would refuse the others only after the store was founded, for example without its shards. */
 const storeOptionNames: readonly string[] = [
   ...["inMemory", "folder", "shards", "replicas", "historyMs", "colocatesLeaders"],
-  ...Object.keys(consensusOptionNames),
+  ...Object.keys(consensusOptionNames).filter((name) => name !== "needsAllFounders"),
 ];
 
 /** Starts a node in this thread. Unless it is exclusive or in memory, it serves the other processes of its folder. Throws like `openCluster`. */
@@ -98,7 +98,6 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
       cluster,
       listen,
       directory,
-      undecided: true,
       keepAlive: mode.keepAlive,
       logger: options.logger,
       ...(scratch && { disk: memoryDisk }),
@@ -145,7 +144,8 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
     const onlyJoins = seeds.length > 0 && (backup === undefined || isAuto(backup));
     const founders = settings.founders ?? (onlyJoins ? [] : [id]);
     const mustSearch = settings.founders === undefined && seeds.length > 0 && !onlyJoins;
-    const seedAddresses = mustSearch ? () => addressesOfSeeds(seeds) : undefined;
+    const peerAddresses = (): Promise<SeedAddresses> => addressesOfSeeds(seeds);
+    const seedAddresses = mustSearch ? peerAddresses : undefined;
     const hasFixedAddress = !listen.endsWith(":*");
     const watchProblems = (write: typeof report): void => {
       report = write;
@@ -158,8 +158,15 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
       queues: withFolder("queues", options.queues, stateFolder).folder,
     };
     const machine = { stateFolder, quotaBytes: settings.quotaBytes, measure: () => measureMachine(folders) };
-    const peersMin = seeds.filter((seed) => seed !== listen && seed !== advertise).length;
-    const more = { ...backups, cluster, founders, seedAddresses, peersMin, hasFixedAddress, watchProblems };
+    const more = {
+      ...backups,
+      cluster,
+      founders,
+      seedAddresses,
+      peerAddresses,
+      hasFixedAddress,
+      watchProblems,
+    };
     const logs = { log: logOf(options), decisionLog: options.logger && log };
     const node = await startNode(stack, host, membership, {
       ...options,

@@ -28,6 +28,12 @@ export interface OpenServicesParts extends NodeContext, JumpParts {
   readonly discard: (group: string, error: unknown) => Promise<void>;
 }
 
+/** The options with which this node would begin a service's groups. */
+export interface Founding {
+  readonly voters: readonly NodeId[];
+  readonly needsAllFounders?: false;
+}
+
 /** The services that are open on this node. Knows them only by their descriptions. */
 export class OpenServices implements AsyncDisposable {
   /** Describes each service without a group that the program has closed. */
@@ -72,10 +78,10 @@ export class OpenServices implements AsyncDisposable {
   }
 
   /** Opens a service, unless it is open. After an error, the next call tries again. */
-  open(name: string, voters: readonly NodeId[]): Promise<AsyncDisposable> {
+  open(name: string, founding: Founding): Promise<AsyncDisposable> {
     let opening = this.#opening.get(name);
     if (opening === undefined) {
-      opening = this.#createOrDiscard(name, voters, []);
+      opening = this.#createOrDiscard(name, founding, []);
       this.#opening.set(name, opening);
       opening.then(
         (service) => this.#open.set(name, service),
@@ -124,28 +130,24 @@ export class OpenServices implements AsyncDisposable {
   /** Discards each damaged group of the service once, and then tries again. */
   async #createOrDiscard(
     name: string,
-    voters: readonly NodeId[],
+    founding: Founding,
     discarded: readonly string[],
   ): Promise<AsyncDisposable> {
     const failed = new Map<unknown, string>();
     try {
-      return await this.#create(name, voters, failed);
+      return await this.#create(name, founding, failed);
     } catch (error) {
       const group = failed.get(error) ?? name;
       if (!this.#describe(name).replication || discarded.includes(group)) throw error;
       await this.#parts.discard(group, error);
       // The store remembers itself which shards it must not begin again.
       const isShard = this.#parts.shards.names.includes(group);
-      return this.#createOrDiscard(name, isShard ? voters : [], [...discarded, group]);
+      return this.#createOrDiscard(name, isShard ? founding : { voters: [] }, [...discarded, group]);
     }
   }
 
   /** `failed` gets the group that each error is about. */
-  async #create(
-    name: string,
-    voters: readonly NodeId[],
-    failed: Map<unknown, string>,
-  ): Promise<AsyncDisposable> {
+  async #create(name: string, founding: Founding, failed: Map<unknown, string>): Promise<AsyncDisposable> {
     const { host, raft, groups, shards, options, versions, backup, quotas } = this.#parts;
     const description = this.#describe(name);
     const bounds = quotas.disk.logBounds(shards.sharding?.shards ?? options.store?.shards);
@@ -158,8 +160,10 @@ export class OpenServices implements AsyncDisposable {
       const replication = description.replication!;
       const table = replication.versions(isShard);
       versions.limit(rest.stateMachine, table);
+      // The store opens a shard without voters if this node is not among its first ones, or has left it.
+      const needsAllFounders = rest.voters.length === 0 || (founding.needsAllFounders ?? true);
       const member = await raft
-        .open(group, { ...bounds?.log, ...rest, ...options.snapshots })
+        .open(group, { ...bounds?.log, ...rest, ...options.snapshots, needsAllFounders })
         .catch((error: unknown) => {
           failed.set(error, group);
           throw error;
@@ -184,7 +188,7 @@ export class OpenServices implements AsyncDisposable {
     };
     try {
       const service = await description.open({
-        ...{ ...this.#parts, boundedHost, log, voters },
+        ...{ ...this.#parts, boundedHost, log, voters: founding.voters },
         jumped: () => this.#jump.complete(description),
         use: (part) => this.#added.use(part),
       });

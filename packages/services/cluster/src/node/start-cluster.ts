@@ -11,6 +11,7 @@ import { publishNoDisk, publishZone } from "../peers/metadata.ts";
 import { DamagedLogs } from "../recovery/damaged-logs.ts";
 import { demandCompleteRecovery } from "../recovery/recovery.ts";
 import { ClusterNode } from "./cluster-node.ts";
+import { clusterRegister } from "./founding/cluster-register.ts";
 import { type Intent, introduce, introduction } from "./founding/first-start.ts";
 import { foundOrJoin } from "./founding/found-or-join.ts";
 import { Origin } from "./founding/origin.ts";
@@ -108,7 +109,11 @@ export async function startNode(
     rpc.serve(introduce, () => ({ ...introduction(host, origin, intent), sizes: quotas.sizesForNewNode }));
 
     // 4. Open the journal that all groups share.
-    const logHost = withoutMemberLines(logClock ? withHost(host, { clock: logClock }) : host);
+    const register = clusterRegister({
+      ...{ host, membership, rpc, origin, intent, groups, hasFixedAddress },
+      search: options.peerAddresses && new SeedSearch(host, options.peerAddresses),
+    });
+    const logHost = withoutMemberLines(withHost(host, { register, ...(logClock && { clock: logClock }) }));
     if (measure) await quotas.disk.measure();
     const raft = await damagedLogs.openAll(
       () => createRaftGroups(logHost, { ...timing, ...quotas.disk.logBounds()?.journal, ...options.journal }),
@@ -117,15 +122,11 @@ export async function startNode(
     stack.use(raft);
     // The meter's last sample reads the groups.
     stack.defer(() => meter.close());
-    placeLeaders(
-      raft,
-      {
-        isPreferred: zone !== undefined && zone === settings.preferredZone,
-        isLeaving: () => node?.isLeaving === true,
-        log: (text, isProblem) => (isProblem ? tell(text) : log.write(text)),
-      },
-      options.peersMin,
-    );
+    placeLeaders(raft, {
+      isPreferred: zone !== undefined && zone === settings.preferredZone,
+      isLeaving: () => node?.isLeaving === true,
+      log: (text, isProblem) => (isProblem ? tell(text) : log.write(text)),
+    });
 
     // 5. Begin a cluster or find one, and open its record.
     const opened = { origin, groups, meter, rpc, log, damagedLogs, quotas, raft };

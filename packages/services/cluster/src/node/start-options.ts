@@ -74,8 +74,8 @@ export interface NodeStartOptions extends StartOptions {
   readonly autoRestore?: Exclude<Restore, BackupSource> | undefined;
   /** Called before the node begins a cluster. */
   readonly greetSeeds?: ((signal: AbortSignal) => Promise<void>) | undefined;
-  /** How many other nodes the seeds lead to at least. A restored folder waits for them for a while. Default: 0. */
-  readonly peersMin?: number | undefined;
+  /** Returns the current addresses of the seeds. A copy of a sole node's folder goes on only once all of them have answered. */
+  readonly peerAddresses?: (() => Promise<SeedAddresses>) | undefined;
   /** Called with the time of the restored data. */
   readonly onRestored?: ((time: number) => void) | undefined;
   /** The clock by which the replicated logs measure delays and leases. Default: the host's clock. */

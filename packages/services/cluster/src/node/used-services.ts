@@ -12,7 +12,7 @@ import { checkOpening } from "../services/options.ts";
 import { patienceMs, warnOfNoLeader } from "./founding/first-start.ts";
 import type { Origin } from "./founding/origin.ts";
 import type { NodeLife } from "./node-life.ts";
-import type { OpenServices } from "./open-services.ts";
+import type { Founding, OpenServices } from "./open-services.ts";
 import type { QuotaKeeper } from "./quota/quota-keeper.ts";
 
 export interface UsedServicesParts {
@@ -36,9 +36,24 @@ export class UsedServices {
   readonly #parts: UsedServicesParts;
   /** The services with which this node has caught up once. */
   readonly #caughtUp: Map<string, AsyncDisposable> = new Map();
+  #hasJoined = false;
 
   constructor(parts: UsedServicesParts) {
     this.#parts = parts;
+  }
+
+  /** Whether this folder knows which groups it may begin. Until then, it opens no service. */
+  get hasJoined(): boolean {
+    return this.#hasJoined || this.#parts.origin.hasJoinedAs(this.#mark);
+  }
+
+  get #mark(): number {
+    return this.#parts.record.inspect().folder.mark;
+  }
+
+  /** Whether all services that any node has used are open here. */
+  get areOpen(): boolean {
+    return this.names.every((name) => this.#parts.services.get(name) !== undefined);
   }
 
   /** The services that any node has used. */
@@ -59,15 +74,14 @@ export class UsedServices {
         break;
       } catch (error) {
         if (!(error instanceof TimeoutError)) throw error;
-        if (tries % 6 === 0) warnOfNoLeader(host, membership, record.status().voters);
+        if (tries % 6 === 0) warnOfNoLeader(host, membership, record);
       }
     }
     await this.update();
     demandKnownServices(this.record, this.#parts.serviceList);
-    if (origin.earlierServices === undefined) {
-      await origin.update({ earlierServices: this.names });
-      await this.update();
-    }
+    if (!this.hasJoined) await origin.join(this.#mark, this.names);
+    this.#hasJoined = true;
+    await this.update();
     await services.whenRead(signal);
     if (origin.afterReplay) {
       await this.catchUpWithAll(life.begin({ signal, timeoutMs: 2 ** 30 }));
@@ -78,23 +92,21 @@ export class UsedServices {
 
   /** Reads the record, and opens the services that are new. */
   async update(): Promise<void> {
-    const { record, onRecord, life, origin } = this.#parts;
+    const { record, onRecord, life } = this.#parts;
     this.record = await record.read(null, { consistency: "stale" });
     onRecord(this.record);
-    if (life.isStopping || origin.earlierServices === undefined) return;
+    if (life.isStopping || !this.hasJoined) return;
     for (const name of this.names) void this.#open(name);
   }
 
   /** Resolves with a service once this node has caught up with it. */
   async use<Service extends AsyncDisposable>(name: string, wait: Wait): Promise<Service> {
     checkOpening(name, wait);
-    const { host, record, life, counts } = this.#parts;
+    const { record, life, counts } = this.#parts;
     const deadline = life.begin(wait);
     life.demandMember();
     if (this.#caughtUp.has(name)) return this.#caughtUp.get(name) as Service;
-    // A node that gets its vote back may not know the voters yet.
-    while (!this.has(name) && record.status().voters.length === 0)
-      await deadline.pause(`Node ${host.id} has not learned the cluster's voters in time.`);
+    if (!this.hasJoined) await this.#awaitJoin(deadline);
     if (!this.has(name)) {
       await record.propose(founding(name, record.status().voters, counts), deadline.rest());
       await this.update();
@@ -147,14 +159,30 @@ export class UsedServices {
           .catch(() => {});
   }
 
+  async #awaitJoin(deadline: Deadline): Promise<void> {
+    while (!this.hasJoined)
+      await deadline.pause(`Node ${this.#parts.host.id} has not joined its cluster yet.`);
+  }
+
   #open(name: string): Promise<AsyncDisposable> {
-    const { services, origin } = this.#parts;
-    return services.open(name, origin.firstVotersOf(name, this.record.services[name]!));
+    return this.#parts.services.open(name, this.#foundingOf(name));
+  }
+
+  /** A majority of the first folders begins a service, so that a voter may be down. Any later folder waits for a leader. */
+  #foundingOf(name: string): Founding {
+    const { host, origin } = this.#parts;
+    const voters = this.record.services[name]!;
+    if (!voters.includes(host.id)) return { voters: [] };
+    if (origin.mayFound(name, this.#mark)) return { voters, needsAllFounders: false };
+    // The folders may have been copied after the service entered the record, and before its group began.
+    const replacesAll = host.isAdopted || (voters.length === 1 && Boolean(host.restoredAt));
+    return { voters: replacesAll ? voters : [] };
   }
 
   async #catchUp(name: string, deadline: Deadline, whileStopping = false): Promise<AsyncDisposable> {
     const { life, services, quotas } = this.#parts;
     life.demandOpen(whileStopping && services.get(name) !== undefined);
+    if (!this.hasJoined) await this.#awaitJoin(deadline);
     const service = await deadline.race(this.#open(name), `The service ${name} is still reading its data.`);
     await services.catchUp(name, deadline.rest());
     if (!this.#caughtUp.has(name)) await quotas.prepare(name, deadline.rest());

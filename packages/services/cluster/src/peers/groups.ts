@@ -1,18 +1,17 @@
-import { type Group, statusOf } from "@coterie/server-shell/internal";
+import type { Group } from "@coterie/server-shell/internal";
+import { isChanging, awaitsVote as isUnlisted } from "@coterie/service-blocks/internal";
 
 /** The group whose state is the cluster's record. Each other group has the name of its service. */
 export const recordGroup = "cluster";
 
-/** Whether this node is still getting a vote back that the group needs. */
+/** Whether this node is still getting a vote, or must keep its vote until a change is complete. */
 export function awaitsVote(group: Group): boolean {
-  const { id, voters, isChanging } = { ...group.status(), ...statusOf(group) };
-  if (voters.includes(id)) return isChanging || group.inspect().isUnconfirmed === true;
-  // While a voter with a new disk catches up as a learner, the number of voters is even.
-  return voters.length % 2 === 0;
+  const { id, voters } = group.status();
+  return isUnlisted(group) || (voters.includes(id) && isChanging(group));
 }
 
 export function addGroup(groups: Map<string, Group>, name: string, member: Group): void {
   groups.set(name, member);
-  // The leader restores the vote of a member with an empty disk, so the member's own advice to the operator is not needed.
+  // The node logs its empty folder once, so it needs no warning from each group.
   member.on("lost-disk", () => {});
 }

@@ -22,13 +22,13 @@ interface ShardOptions {
   readonly replicas?: number | undefined;
 }
 
+/** The options of a service that the cluster sets itself. */
+type OwnOption = "log" | "voters" | "needsAllFounders" | "votes" | "group";
+
 /** Options that are passed on to the services, for all nodes alike. */
 export interface ServicesOptions {
-  readonly coordination?: Omit<CoordinationOptions, "log" | "voters" | "votes" | "group" | "rights">;
-  readonly store?: Omit<
-    StoreOptions,
-    "log" | "voters" | "votes" | "group" | "groups" | "members" | "replicas" | "servesCopies"
-  > &
+  readonly coordination?: Omit<CoordinationOptions, OwnOption | "rights">;
+  readonly store?: Omit<StoreOptions, OwnOption | "groups" | "members" | "replicas" | "servesCopies"> &
     StateOptions &
     ShardOptions & {
       /**
@@ -37,7 +37,7 @@ export interface ServicesOptions {
        */
       readonly historyMs?: number | undefined;
     };
-  readonly queues?: Omit<QueuesOptions, "log" | "voters" | "votes" | "group" | "folder"> & StateOptions;
+  readonly queues?: Omit<QueuesOptions, OwnOption | "folder"> & StateOptions;
   readonly tasks?: TasksOptions;
   readonly documents?: Omit<ServeOptions, "peers" | "keepAll" | "forgetAfter" | "hasRoom">;
 }

@@ -55,6 +55,8 @@ for (const [nodes, shards, procedure, ending, ...counters] of [
   [1, 1, "finish many runs", "wrong clock after", "drop finished runs", "back up with a wrong clock"],
   [3, 2, "finish many runs", "latest point", "drop finished runs"],
   [1, 1, "move the folders", "second loss", "back up moved folders", "lose a node without a full copy"],
+  [3, 2, "move the folders", "latest point", "adopt", "back up moved folders"],
+  [3, 2, "lose a disk", "latest point", "wipe"],
   [1, 1, "lose an object", "latest point", "replace a lost object"],
   [1, 1, "deny deletes", "damaged copy", "back up without deletes", "damage the newest full copy"],
   [1, 1, "merge segments", "wrong clock before", "merge", "back up with a wrong clock"],

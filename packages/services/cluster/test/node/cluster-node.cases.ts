@@ -32,6 +32,9 @@ function node(up = "abcd", voters = "abc", learners = "d") {
   record.answer = scene.commit;
   const origin = {
     earlierServices: [],
+    mayFound: () => true,
+    hasJoinedAs: () => origin.earlierServices !== undefined,
+    join: async (_, earlierServices) => void Object.assign(origin, { earlierServices }),
     foundersVersion: thisRelease.latest,
     update: async (changed) => void Object.assign(origin, changed),
   };
@@ -146,7 +149,8 @@ test("node: a node is ready after a barrier that began and ended while its vote 
   for (const [lacking, mended] of [
     [{ isUnconfirmed: true }, { isUnconfirmed: false }],
     [{ membersIndex: 10 }, { membersIndex: 9 }],
-    [{ voters: ["b", "c"] }, { voters: [..."abc"] }],
+    [{ voters: [] }, { voters: [..."abc"] }],
+    [{ isRestoring: true }, { isRestoring: false }],
   ])
     for (const [states, barriers] of [
       [[mended], 1],
@@ -176,12 +180,14 @@ test("node: a problem that begins while the node catches up delays its readiness
   t.is(ready.is, "done");
 });
 
-test("node: a service begins only with known voters, and not after the node has failed", async (t) => {
-  const { node: a, clock, record, host } = node("abc", "", "");
+test("node: a service begins only once the node has joined, and not after the node has failed", async (t) => {
+  const { node: a, clock, record, host, origin } = node("abc", "", "");
+  origin.earlierServices = undefined;
   record.answer = never;
   outcomeOf(a.store());
   await clock.pass(300);
   record.become("bcd", "a");
+  origin.earlierServices = [];
   await clock.pass(100);
   t.like(record.calls, [["propose", { type: "found", service: "store", voters: [..."bcd"] }]]);
   host.fail(new Error("The disk is broken."));

@@ -18,7 +18,8 @@ async function founder(founders = "abc", up = founders) {
   const scene = surroundings(up);
   const { host, answers } = scene;
   const origin = await Origin.open(host);
-  await origin.decide(Object.fromEntries([...founders].map((id) => [id, "disk"])));
+  await origin.decide([...founders]);
+  await origin.join(1, []);
   await host.disk.createFolder(journal);
   await (await host.disk.open(`${journal}/0.journal`, { create: true }))[Symbol.asyncDispose]();
   /** Each group is `name`, `name?` if the node only believes that it leads, or `name-` if it follows. */
@@ -53,15 +54,15 @@ test("damaged logs: the journal is deleted only once every group that any node h
     lead("c", atC);
     const opening = outcomeOf(logs.openAll(open));
     await clock.pass(1_000);
-    const { firstVoters, earlierServices, isDiscarding } = await Origin.open(host);
+    const { firstVoters, isMember, isDiscarding } = await Origin.open(host);
     t.deepEqual(
       [opening.value, await hasJournal(), logs.isRepairing, host.health.problems.length],
       deletes ? ["groups", false, true, 0] : [undefined, true, false, 1],
       `${atB}, ${atC}`,
     );
     t.deepEqual(
-      [firstVoters, earlierServices, isDiscarding],
-      deletes ? [[], undefined, false] : [[..."abc"], [], false],
+      [firstVoters, isMember, isDiscarding],
+      deletes ? [[], false, false] : [[..."abc"], true, false],
     );
   }
 });
@@ -127,7 +128,7 @@ test("damaged logs: a node gives up being a first voter of a group before it del
   const first = [];
   const destroy = async () => {
     const stored = await Origin.open(host);
-    const names = ["store", "queues"].filter((name) => stored.firstVotersOf(name, ["a"]).length > 0);
+    const names = ["store", "queues"].filter((name) => stored.mayFound(name, 1));
     first.push(`${names} ${stored.firstVoters}`);
   };
   await Promise.all(["store", "queues"].map((name) => logs.discard({ destroy() {} }, name, damage())));
@@ -135,9 +136,9 @@ test("damaged logs: a node gives up being a first voter of a group before it del
   await logs.discard({ destroy }, "cluster", damage());
   const other = await founder();
   other.lead("b", "store");
-  const check = async () => first.push((await Origin.open(other.host)).earlierServices);
+  const check = async () => first.push((await Origin.open(other.host)).mayFound("store", 1));
   await other.logs.discard({ destroy: check }, "store", damage());
-  t.deepEqual(first, [" a,b,c", " ", ["store"]]);
+  t.deepEqual(first, [" a,b,c", " ", false]);
   logs.repaired();
   t.regex(warnings.at(-1), /the group store and the group queues and the group cluster/);
   t.false(logs.isRepairing);
@@ -156,26 +157,23 @@ test("damaged logs: documents that have vanished are fetched again, unless no ot
   t.deepEqual([other.logs.isRepairing, other.host.health.metrics().damageFound], [true, 1]);
 });
 
-test("origin: a disk keeps its id, and is a first voter only of groups that began with it", async (t) => {
-  const { host } = surroundings();
-  const origin = await Origin.open(host);
-  host.random = { fork: () => ({ uint32: () => 0 }) };
-  t.like(await Origin.open(host), { disk: origin.disk, isDecided: false, earlierServices: undefined });
-  await origin.renounce("store");
-  await origin.decide(undefined);
-  t.like(await Origin.open(host), { isDecided: true, charter: undefined, earlierServices: undefined });
-  await Promise.all([origin.update({ earlierServices: ["store"] }), origin.update({ firstVoters: ["b"] })]);
-  const stored = await Origin.open(host);
-  t.deepEqual(
-    [
-      stored.firstVoters,
-      ...["store a", "queues b", "queues a"].map((text) => {
-        const [service, voter] = text.split(" ");
-        return stored.firstVotersOf(service, [voter]);
-      }),
-    ],
-    [[], [], [], ["a"]],
-  );
+test("origin: a folder is a first voter only of groups that no other folder of its node can have had", async (t) => {
+  for (const [voters, restoredAt, marks, founds] of [
+    ["abc", 0, [], ""],
+    ["abc", 0, [1], "store queues"],
+    ["", 0, [1], "queues"],
+    ["abc", 2, [1], "queues"],
+    ["abc", 0, [7], ""],
+    ["abc", 0, [7, 1], "queues"],
+  ]) {
+    const host = { ...surroundings().host, restoredAt };
+    const origin = await Origin.open(host);
+    await origin.decide([...voters]);
+    for (const mark of marks) await origin.join(mark, ["store"]);
+    const stored = await Origin.open(host);
+    const names = ["store", "queues"].filter((name) => stored.mayFound(name, 1));
+    t.is(names.join(" "), founds, `${voters} ${restoredAt} ${marks}`);
+  }
 });
 
 test("origin: the file first-voters is converted once, and is then removed", async (t) => {
@@ -189,7 +187,7 @@ test("origin: the file first-voters is converted once, and is then removed", asy
   };
   await write('["a","b"]');
   const origin = await Origin.open(host);
-  t.deepEqual([origin.firstVoters, origin.earlierServices], [["a", "b"], []]);
+  t.deepEqual([origin.firstVoters, origin.isMember], [["a", "b"], true]);
   await origin.update({ firstVoters: [] });
   for (const change of [() => write('["a","b"]'), () => spoil(host.disk)]) {
     await change();
@@ -235,18 +233,18 @@ test("services: a service that does not open leaves no group, is reported once, 
     checkDocuments,
   });
   for (const name of ["store", "queues", "coordination"]) {
-    const calls = [services.open(name, ["a"]), services.open(name, ["a"])];
+    const calls = [services.open(name, { voters: ["a"] }), services.open(name, { voters: ["a"] })];
     for (const call of calls) await t.throwsAsync(call, { is: failure });
     const once = [`open ${name} a`, `close ${name}`, `discard ${name}`, `open ${name} `, `close ${name}`];
     t.deepEqual(steps.splice(0), once);
   }
-  await t.throwsAsync(services.open("documents", ["a"]));
+  await t.throwsAsync(services.open("documents", { voters: ["a"] }));
   t.deepEqual(steps.splice(0), ["close documents"]);
   failure = new Error("The disk is full.");
-  await t.throwsAsync(services.open("store", ["a"]), { is: failure });
+  await t.throwsAsync(services.open("store", { voters: ["a"] }), { is: failure });
   t.deepEqual([warnings.length, services.names, groups.size, host.failed.aborted], [4, [], 0, false]);
   failure = new NewerDataError("The log has a later format", "9.0.0");
-  await t.throwsAsync(services.open("store", ["a"]), { is: failure });
+  await t.throwsAsync(services.open("store", { voters: ["a"] }), { is: failure });
   await services[Symbol.asyncDispose]();
   t.deepEqual([host.failed.reason, clock.alarms.size], [failure, 0]);
 });

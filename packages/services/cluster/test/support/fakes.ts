@@ -15,7 +15,7 @@ export class FakeGroup {
   answer = async () => {};
   /** Members that lack entries, with their last index. */
   matches = {};
-  uncounted = [];
+  folder = { mark: 1 };
 
   constructor(voters = "abc", learners = "", state = {}) {
     const indexes = { term: 1, commitIndex: 9, appliedIndex: 9, membersIndex: 5 };
@@ -41,8 +41,13 @@ export class FakeGroup {
     const { voters, learners, isJoint = false } = this;
     return {
       ...this,
-      members: { learners, isJoint, all: [...voters, ...learners], isVoter: (id) => voters.includes(id) },
-      isUncounted: (id) => this.uncounted.includes(id),
+      members: {
+        voters,
+        learners,
+        isJoint,
+        all: [...voters, ...learners],
+        isVoter: (id) => voters.includes(id),
+      },
       matchIndex: (id) => this.matches[id] ?? this.commitIndex,
     };
   }

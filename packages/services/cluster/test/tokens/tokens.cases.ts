@@ -1,5 +1,6 @@
 import { carrierPair, Link } from "@coterie/client-protocol/internal";
 import { reportQueueOf } from "@coterie/objects/internal";
+import { onOwnView } from "@coterie/server-shell/internal";
 import { ManualClock } from "@coterie/test-support";
 import test from "ava";
 import { changeTokens, noTokens, tokensMax } from "../../src/core/token-table.ts";
@@ -294,8 +295,13 @@ test("a leader raises the version after its last follower is upgraded, without a
 
 test("a founder that fails before the first election does not hold back the latest versions", async (t) => {
   const nodes = new Nodes("early failure", founders);
-  const log = (line) => line.includes("begin a new cluster") && nodes.world.crash("c");
-  for (const id of founders) await nodes.start(id, { ...together, log: id === "a" ? log : undefined });
+  const views = [];
+  for (const id of founders) await nodes.start(id, { ...together, [onOwnView]: (view) => views.push(view) });
+  await nodes.world.until(
+    () => views.some(({ cluster }) => cluster.status().groups.cluster.term > 0),
+    10_000,
+  );
+  nodes.world.crash("c");
   t.true(await nodes.up("a", "b"));
   t.false(nodes.world.isUp("c"));
   await t.notThrowsAsync(nodes.ask("a", create({})));

@@ -3,13 +3,8 @@ import { type Host, type NodeId, TimeoutError } from "@coterie/host";
 import { endsWithin, sleepUntil } from "@coterie/node-kit";
 import { nodeCall } from "@coterie/server-shell/internal";
 import type { Method, Rpc } from "@coterie/transport";
-import {
-  type Charter,
-  type FirstStep,
-  firstStep,
-  type Introduction,
-  versionOfFounders,
-} from "../../core/founding.ts";
+import { type FirstStep, firstStep, type Introduction, versionOfFounders } from "../../core/founding.ts";
+import type { RecordLog } from "../../core/record.ts";
 import type { QuotaKeeper } from "../quota/quota-keeper.ts";
 import type { Origin } from "./origin.ts";
 import type { SeedSearch } from "./seed-search.ts";
@@ -18,11 +13,11 @@ import type { SeedSearch } from "./seed-search.ts";
 export const patienceMs = 10_000;
 const warnEveryMs = 60_000;
 /** How long a single founder looks for an existing cluster at its seeds, or waits to be called by one. */
-const searchMs = 5_000;
+export const searchMs = 5_000;
 const answerMs = 1_000;
 /** A node drops questions until it has opened its folder, which it does soon after it has joined. */
 const repeatMs = 50;
-const askEveryMs = 200;
+export const askEveryMs = 200;
 /** Founders that start together become ready within moments of each other, so the first pauses are short. */
 const firstPauseMs = 5;
 
@@ -62,13 +57,13 @@ export function introduction(
   origin: Origin,
   { founders, restores, inMemory, version }: Intent,
 ): Introduction {
-  const { disk, charter, isDecided, earlierServices, isFromBackup } = origin;
+  const { firstVoters, isDecided, isMember, isFromBackup } = origin;
+  const voters = firstVoters.length > 0 ? firstVoters : undefined;
   return {
-    disk,
     founders: isDecided ? [] : founders,
-    charter,
-    recordVersion: charter ? origin.foundersVersion : version,
-    isMember: earlierServices !== undefined,
+    voters,
+    recordVersion: voters ? origin.foundersVersion : version,
+    isMember,
     restores: restores || (isDecided && isFromBackup),
     isRestoring: origin.restored !== undefined,
     inMemory,
@@ -78,7 +73,7 @@ export function introduction(
 
 /** How a node with an empty disk starts. */
 export type Beginning =
-  | { readonly type: "found"; readonly charter: Charter; readonly version: number }
+  | { readonly type: "found"; readonly voters: readonly NodeId[]; readonly version: number }
   /** `restores`: whether the cluster that the node has found began from a backup, or its members' settings name one. */
   | { readonly type: "join"; readonly restores: boolean };
 
@@ -104,24 +99,26 @@ export async function meetOthers(parts: FirstStartParts, log: (text: string) => 
   if (isAlone && parts.hasFixedAddress)
     while (clock.now() < searchUntil && membership.alive().length < 2)
       await sleepUntil(clock, clock.now() + askEveryMs, signal);
-  let proposed: Charter | undefined;
+  let proposed: string | undefined;
   let pauseMs = firstPauseMs;
   let greeted: Promise<void> | undefined;
   for (;;) {
     const answers = await askAll(parts);
     signal.throwIfAborted();
-    const wanted = withCommonIdentity(parts, answers, firstStep(host.id, answers, proposed));
-    const doubt = wanted.type === "confirm" || wanted.type === "found" ? search?.doubt : undefined;
+    const wanted = firstStep(host.id, answers);
+    const doubt = wanted.type === "found" ? search?.doubt : undefined;
     const step: FirstStep = doubt === undefined ? wanted : { type: "wait", reason: doubt };
-    if (step.type === "found") return { ...step, version: versionOfFounders(step.charter, answers) };
+    // One round can miss data that moves from a node that is asked late to one that was asked early.
+    if (step.type === "found" && proposed === String(step.voters))
+      return { ...step, version: versionOfFounders(step.voters, answers) };
     if (step.type === "join") {
       for (const answer of answers.values())
         if (answer?.sizes) await parts.quotas.disk.demandRoom(answer.sizes);
-      const restores = [...answers.values()].some((one) => one?.restores && (one.isMember || one.charter));
+      const restores = [...answers.values()].some((one) => one?.restores && (one.isMember || one.voters));
       return { type: "join", restores };
     }
-    proposed = step.type === "confirm" ? step.charter : undefined;
-    if (step.type === "confirm") {
+    proposed = step.type === "found" ? String(step.voters) : undefined;
+    if (step.type === "found") {
       greeted ??= parts.greetSeeds?.(signal);
       await greeted;
       continue;
@@ -146,22 +143,10 @@ async function joinsWithin({ host, membership, signal }: FirstStartParts, ms: nu
   }
 }
 
-/** Founders begin only once they share an identity. Until then, an existing cluster could admit one of them. */
-function withCommonIdentity(
-  { host }: FirstStartParts,
-  answers: ReadonlyMap<NodeId, Introduction | undefined>,
-  step: FirstStep,
-): FirstStep {
-  if (step.type === "join" || step.type === "wait") return step;
-  const founders = Object.keys(step.charter);
-  if (founders.length < 2) return step;
-  const isCommon = host.foundCluster?.(founders) ?? true;
-  const hasBegun = [...answers.values()].some((answer) => answer?.charter);
-  if (isCommon || hasBegun || step.type === "confirm") return step;
-  return { type: "wait", reason: "All founders are up, but one of them may have met another cluster." };
-}
+export type AskingParts = Omit<FirstStartParts, "quotas">;
 
-async function askAll(parts: FirstStartParts): Promise<Map<NodeId, Introduction | undefined>> {
+/** The answers of this node, of those that gossip knows, and of those at the seeds. */
+export async function askAll(parts: AskingParts): Promise<Map<NodeId, Introduction | undefined>> {
   const { host, membership, rpc, origin, intent, search, signal } = parts;
   const found = (await search?.find(signal)) ?? [];
   const others = [...new Set([...membership.alive().map(({ id }) => id), ...found])].filter(
@@ -185,11 +170,12 @@ function warnOfWait(host: Host, membership: Membership, reason: string): void {
 }
 
 /** Tells the operator why a node that has a cluster has not started yet. */
-export function warnOfNoLeader(host: Host, membership: Membership, voters: readonly NodeId[]): void {
-  const up = membership.alive().filter(({ id }) => voters.includes(id));
+export function warnOfNoLeader(host: Host, membership: Membership, record: RecordLog): void {
+  const { members, obstacle } = record.inspect();
+  const up = membership.alive().filter(({ id }) => members.isVoter(id));
   const reason =
-    up.length * 2 > voters.length
-      ? "Most voters are up, but they have no leader. Read their warnings. If most of their folders were moved or copied, stop all nodes, run the command adopt (of coterie-server or coterie) for each node's folder, and start them. If most of their folders are lost for good, see recover --help."
-      : `Most of ${voters.join(", ") || "the voters"} must be up. If they are lost for good, see the command recover (of coterie-server or coterie).`;
-  warnOfWait(host, membership, reason);
+    up.length * 2 > members.voters.length
+      ? "Most voters are up, but they have no leader. If most of their folders were moved or copied, stop all nodes, run the command adopt (of coterie-server or coterie) for each node's folder, and start them. If most of their folders are lost for good, see recover --help."
+      : `Most of ${members.voters.join(", ") || "the voters"} must be up. If they are lost for good, see the command recover (of coterie-server or coterie).`;
+  warnOfWait(host, membership, `${reason} ${obstacle ?? ""}`);
 }

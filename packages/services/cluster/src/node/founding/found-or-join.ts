@@ -42,7 +42,7 @@ async function decide(parts: FoundingParts): Promise<void> {
       "The restore of a backup into this folder was interrupted. Start the node with the backup again, or with an empty folder.",
     );
   const step = await meetOthers(parts, (text) => log.write(text));
-  const voters = step.type === "found" ? Object.keys(step.charter) : [];
+  const voters = step.type === "found" ? step.voters : [];
   if (autoRestore && intent.restores && voters.length === 1) {
     intent.restores =
       origin.restored !== undefined || !(await isUnused(autoRestore.settings(), host.clock, signal, tell));
@@ -74,7 +74,7 @@ async function decide(parts: FoundingParts): Promise<void> {
     else if (intent.founders.includes(host.id))
       log.write(`${host.id} has an empty disk and does not begin a cluster, because it has found one.`);
     if (isFromBackup) await origin.update({ isFromBackup });
-    return origin.decide(undefined);
+    return origin.decide([]);
   }
   if (intent.restores && voters.length === 1) restore ??= autoRestore;
   let { version } = step;
@@ -93,5 +93,5 @@ async function decide(parts: FoundingParts): Promise<void> {
       );
   } else if (intent.founders.length > 1)
     log.write(`${intent.founders.join(", ")} begin a new cluster, because all their disks are empty.`);
-  await origin.decide(step.charter, version);
+  await origin.decide(voters, version);
 }

@@ -2,7 +2,6 @@ import type { Health, Host, NodeId } from "@coterie/host";
 import { reportRepair } from "@coterie/node-kit";
 import { diskRoomOf, type MirroredFile, openMirroredFile } from "@coterie/storage";
 import type { BackupRights } from "../../backup/ownership/policy.ts";
-import type { Charter } from "../../core/founding.ts";
 import type { ShardCounts } from "../../core/shard-nodes.ts";
 import type { TokenTable } from "../../core/token-table.ts";
 import { readFirstVoters, removeFirstVoters } from "../../legacy/first-voters.ts";
@@ -26,10 +25,11 @@ export interface HeldUpgrade {
 }
 
 interface Stored {
-  readonly disk: string;
-  readonly charter?: Charter;
   readonly foundersVersion?: number;
+  /** The services that may have begun with an earlier folder of this node. Missing until the node is a member. */
   readonly earlierServices?: readonly string[];
+  /** The mark in the record's group for which `earlierServices` holds. A copy of the folder has another one. */
+  readonly mark?: number;
   readonly restored?: readonly string[];
   readonly restoredTokens?: TokenTable;
   readonly restoredCounts?: ShardCounts;
@@ -43,7 +43,7 @@ interface Stored {
   readonly upgrade?: HeldUpgrade;
 }
 
-type Changed = { readonly [Key in keyof Omit<Stored, "disk">]: Stored[Key] | undefined };
+type Changed = { readonly [Key in keyof Stored]: Stored[Key] | undefined };
 
 /**
  * How this disk came into the cluster. A node is a first voter of a group only with the disk that it had when the group began.
@@ -63,15 +63,11 @@ export class Origin {
 
   /** Throws the disk's errors. */
   static async open(host: Host): Promise<Origin> {
-    const { id, random, health } = host;
+    const { id, health } = host;
     const disk = diskRoomOf(host)?.patient(host.disk, host.failed) ?? host.disk;
     const file = await openMirroredFile<Stored>(disk, "cluster/origin", reportRepair(id, health));
     const firstVoters = file.value?.firstVoters ? undefined : await readFirstVoters(disk);
-    const draws = random.fork("cluster/disk");
-    const stored = file.value ?? {
-      disk: `${draws.uint32()}-${draws.uint32()}`,
-      ...(firstVoters && { earlierServices: [] }),
-    };
+    const stored = file.value ?? (firstVoters ? { earlierServices: [] } : {});
     const origin = new Origin(host, file, stored);
     if (file.value === undefined || firstVoters) await origin.#store({ firstVoters });
     await removeFirstVoters(disk);
@@ -84,15 +80,6 @@ export class Origin {
     return health?.scrub(async function* () {
       yield await file.verify();
     });
-  }
-
-  /** The random id of this disk. */
-  get disk(): string {
-    return this.#stored.disk;
-  }
-
-  get charter(): Charter | undefined {
-    return this.#stored.charter;
   }
 
   /** The version at which the cluster began: that of its oldest founder, or of its backup. 0 if that is not known. */
@@ -109,9 +96,9 @@ export class Origin {
     return this.#stored.firstVoters !== undefined;
   }
 
-  /** The services that existed before this disk. Undefined until the node is a member. */
-  get earlierServices(): readonly string[] | undefined {
-    return this.#stored.earlierServices;
+  /** Whether the node has had the record from a leader. It opens no service before. */
+  get isMember(): boolean {
+    return this.#stored.earlierServices !== undefined;
   }
 
   /** The services of a backup, from the start of its restore until they are in the cluster's record. */
@@ -160,16 +147,28 @@ export class Origin {
     return firstVoters.includes(this.#host.id) ? firstVoters : [];
   }
 
-  /** The first voters with which this node opens a service that began with `voters`. */
-  firstVotersOf(service: string, voters: readonly NodeId[]): readonly NodeId[] {
-    return voters.includes(this.#host.id) && !this.earlierServices?.includes(service) ? voters : [];
+  /** Whether the folder with this mark has joined the cluster. A copy must join again. */
+  hasJoinedAs(mark: number): boolean {
+    return this.isMember && this.#stored.mark === mark;
   }
 
-  /** Stores the decision of the first start: with a charter, this node is a founder. */
-  decide(charter: Charter | undefined, foundersVersion = 0): Promise<void> {
-    return this.update({
-      firstVoters: Object.keys(charter ?? {}),
-      ...(charter && { charter, foundersVersion, earlierServices: [] }),
+  /** Whether no other folder of this node can have had the service's group. */
+  mayFound(service: string, mark: number): boolean {
+    return this.hasJoinedAs(mark) && !this.#stored.earlierServices!.includes(service);
+  }
+
+  /** Stores the decision of the first start. Without voters, the node joins. */
+  decide(firstVoters: readonly NodeId[], foundersVersion = 0): Promise<void> {
+    return this.update({ firstVoters, ...(firstVoters.length > 0 && { foundersVersion }) });
+  }
+
+  /** Call this once the record is current. `services` are those in it. */
+  join(mark: number, services: readonly string[]): Promise<void> {
+    return this.#change((stored) => {
+      const isFirstFolder = stored.mark === undefined && !this.#host.restoredAt;
+      // A founder's folder is older than the record.
+      const known = stored.earlierServices ?? (this.firstVoters.length > 0 ? [] : services);
+      return { mark, earlierServices: isFirstFolder ? known : services };
     });
   }
 

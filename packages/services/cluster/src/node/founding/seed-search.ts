@@ -30,6 +30,9 @@ export class SeedSearch {
   /** When the search is over. Infinite while the seeds give no addresses. */
   #endsAt: number = Number.POSITIVE_INFINITY;
 
+  /** The addresses that did not answer in the last search. */
+  unanswered: readonly string[] = [];
+
   constructor(host: Host, addresses: () => Promise<SeedAddresses>) {
     this.#host = host;
     this.#addresses = addresses;
@@ -50,13 +53,16 @@ export class SeedSearch {
       if (address === transport.address) return [own];
       await endsWithin(clock, this.#ask(address, signal), { signal, timeoutMs: answerMs });
       const id = this.#answers.get(address);
-      if (id !== undefined && id !== own) transport.connect(id, address);
+      if (id !== undefined && id !== own) transport.connect(id, address, { isDiscovered: true });
       return id === undefined ? [] : [id];
     };
     const nodesAt = async (addresses: readonly string[]): Promise<NodeId[]> =>
       (await Promise.all(addresses.map(nodeAt))).flat();
     const [atFixed, atListed] = await Promise.all([nodesAt(fixed), nodesAt(listed ?? [])]);
     const others = [...atFixed, ...atListed].filter((id) => id !== own);
+    this.unanswered = [...fixed, ...(listed?.length === 0 ? ["the seeds' names"] : (listed ?? []))].filter(
+      (address) => address !== transport.address && this.#answers.get(address) === undefined,
+    );
     const isCurrent = listed === undefined || atListed.length > 0 || others.length > 0;
     if (!isCurrent && listed.length === 0) this.#endsAt = Number.POSITIVE_INFINITY;
     else this.#endsAt = Math.min(this.#endsAt, began + (isCurrent ? settleMs : outdatedMs));

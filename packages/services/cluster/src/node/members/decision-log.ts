@@ -19,8 +19,6 @@ function effectOf(change: Change): string {
       return `${change.node} gets a copy of the data`;
     case "remove":
       return `${change.node} is no longer a member`;
-    case "restore":
-      return `${change.node} gets its vote back`;
     case "replace":
       return `${change.joining} votes instead of ${change.leaving}`;
     case "voters":

@@ -3,7 +3,7 @@ import { type Cancel, type Channel, type Host, type NodeId, StoppedError } from 
 import { nextInstant } from "@coterie/log-engine";
 import { errorText } from "@coterie/node-kit";
 import type { Group, OpenGroups } from "@coterie/server-shell/internal";
-import { hasLostVote, Reconciler } from "@coterie/service-blocks/internal";
+import { Reconciler } from "@coterie/service-blocks/internal";
 import { jsonCodec } from "@coterie/transport";
 import type { Decision } from "../../cluster.ts";
 import { type Change, type KnownNode, nextChange, type VoterSettings } from "../../core/next-change.ts";
@@ -15,8 +15,6 @@ import type { ShardKeeper } from "./shard-keeper.ts";
 
 const checkEveryMs = 1_000;
 const changeMs = 30_000;
-/** After a vote was restored, gossip may still report it as lost for this long. */
-const gossipMs = 10_000;
 
 export interface MemberKeeperParts {
   readonly host: Host;
@@ -55,8 +53,6 @@ export class MemberKeeper implements Disposable {
   readonly #since: Map<NodeId, Period> = new Map();
   /** The commit index of each group at the previous check. A member that has this entry has caught up. */
   readonly #committed: Map<string, number> = new Map();
-  /** The last vote that was restored in each group. */
-  readonly #restored: Map<string, { readonly node: NodeId; readonly at: number }> = new Map();
   /** The last problem of each group, so that repetitions are not reported. */
   readonly #reported: Map<string, string | undefined> = new Map();
   #cancel: Cancel = () => {};
@@ -153,10 +149,12 @@ export class MemberKeeper implements Disposable {
     }
   }
 
-  /** Publishes in which groups this node has lost its vote, because only their leaders can restore it. */
+  /** Publishes the groups of which this node has heard nothing yet, so that their leaders wake up. */
   #publish(): void {
     const { membership, version, release } = this.#parts;
-    const lost = this.#groups.flatMap(([name, group]) => (hasLostVote(group) ? [name] : [])).join(" ");
+    const lost = this.#groups
+      .flatMap(([name, group]) => (group.status().voters.length === 0 ? [name] : []))
+      .join(" ");
     const epoch = String(this.#process);
     const { metadata } = membership.self;
     if (metadata.epoch !== epoch || metadata.lost !== lost)
@@ -206,10 +204,8 @@ export class MemberKeeper implements Disposable {
     // After a restart, the previous check may have known no commit at all.
     const { membersIndex } = group.status();
     const committed = Math.max(this.#committed.get(name) ?? inspection.commitIndex, membersIndex);
-    const restored = this.#restored.get(name);
     return [...this.#since].flatMap(([id, { isAlive, at, wasAway }]) => {
       const { metadata = {} } = membership.member(id) ?? {};
-      const isRestored = restored?.node === id && now < restored.at + gossipMs;
       const isMember = inspection.members.isVoter(id) || inspection.members.learners.includes(id);
       // A node publishes the number of its process once it has opened the record's group.
       if (isAlive && !isMember && metadata.epoch === undefined) return [];
@@ -218,9 +214,6 @@ export class MemberKeeper implements Disposable {
         isAlive,
         forMs: now - at,
         isLeaving: this.isLeaving(id),
-        // Gossip may be outdated, and restoring a vote that counts would leave the group with one voter less for a moment.
-        hasLostVote:
-          !isRestored && reportsLoss(membership.member(id), name) && inspection.isUncounted?.(id) === true,
         hasCaughtUp: inspection.matchIndex(id) >= committed,
         hasDisk: hasDisk(membership.member(id)),
         zone: metadata.zone,
@@ -231,7 +224,7 @@ export class MemberKeeper implements Disposable {
   }
 
   #reconcilerOf(name: string, group: Group): Reconciler<Change> {
-    const { host, membership } = this.#parts;
+    const { membership } = this.#parts;
     return new Reconciler(group, {
       timeoutMs: changeMs,
       addressOf: (id) => membership.member(id)?.address,
@@ -240,8 +233,6 @@ export class MemberKeeper implements Disposable {
         const problem = error && `${change.type} ${errorText(error)}`;
         if (problem !== undefined && this.#reported.get(name) === problem) return;
         this.#reported.set(name, problem);
-        if (!error && change.type === "restore")
-          this.#restored.set(name, { node: change.node, at: host.clock.now() });
         this.#report({ group: name, change, ...(error && { error }) });
       },
     });

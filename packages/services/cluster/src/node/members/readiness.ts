@@ -6,7 +6,7 @@ import type { Rpc } from "@coterie/transport";
 import { oddUpTo } from "../../core/next-change.ts";
 import type { VotingOptions } from "../../options.ts";
 import { awaitsVote } from "../../peers/groups.ts";
-import { hasDisk, reportsLoss } from "../../peers/metadata.ts";
+import { hasDisk } from "../../peers/metadata.ts";
 import { problemsOf } from "../../problems/problem-watch.ts";
 import type { ShardKeeper } from "./shard-keeper.ts";
 
@@ -110,9 +110,7 @@ export class Readiness {
     const takesPart = (id: NodeId, name: string): boolean => {
       const { leader = null, voters = [], isChanging } = reports.get(id)?.groups[name] ?? {};
       if (problemsOf(membership.member(id)?.metadata ?? {}).length > 0) return false;
-      return (
-        leader !== null && voters.includes(id) && !isChanging && !reportsLoss(membership.member(id), name)
-      );
+      return leader !== null && voters.includes(id) && !isChanging;
     };
     return asked.filter((id) => names.some((name) => votersOf(name).includes(id) && !takesPart(id, name)));
   }

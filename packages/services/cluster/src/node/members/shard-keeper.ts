@@ -108,9 +108,11 @@ export class ShardKeeper implements Disposable {
   /** The first shard that this node should hold and does not hold yet. */
   get missing(): string | undefined {
     const { nodes = [], replicas = 0 } = this.sharding ?? {};
-    if (nodes.length < replicas) return undefined;
+    const { host, groups } = this.#parts;
+    const isPlanned = (i: number): boolean => nodes.length >= replicas && this.places[i]!.includes(host.id);
+    // A shard that is about to move away needs this node's vote until then.
     return this.names.find(
-      (_, i) => this.places[i]!.includes(this.#parts.host.id) && !this.shards[i]?.isHeld,
+      (name, i) => !groups.has(name) && (isPlanned(i) || this.shards[i]?.voters.includes(host.id)),
     );
   }
 

@@ -60,7 +60,7 @@ test("a process without a disk replaces neither a failed voter nor one that leav
   t.deepEqual(nodes.votersOf("a", "store"), ["a"]);
 });
 
-test("a process without a disk does not get the vote of the voter whose id it has", async (t) => {
+test("a process without a disk that has the id of a voter does not shrink the cluster", async (t) => {
   const nodes = await began("same id");
   nodes.world.crash("c");
   nodes.world.wipe("c");
@@ -70,10 +70,8 @@ test("a process without a disk does not get the vote of the voter whose id it ha
   nodes.world.crash("c");
   nodes.world.wipe("c");
   await nodes.start("c", joining);
-  t.true(
-    await nodes.world.until(
-      () => nodes.decisions.includes("store: c has started with an empty disk"),
-      60_000,
-    ),
-  );
+  t.true(await nodes.up("c"));
+  await nodes.ask("c", (cluster: ClusterHandle) => cluster.ready());
+  nodes.world.crash("a");
+  t.is(await nodes.ask("c", greeting), "hello");
 });

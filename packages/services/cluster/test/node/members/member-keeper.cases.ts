@@ -44,16 +44,11 @@ async function nextCall({ clock }, group, secondsMax = 25) {
 }
 
 test("keeper: each kind of change becomes one call, with the current address, and is reported", async (t) => {
-  const loses = ({ membership, groups }) => {
-    membership.set("b", "alive", { lost: "store cluster" });
-    groups.get("cluster").uncounted = ["b"];
-  };
   const leaves = (id) => (scene) => (scene.leaving[id] = 7);
   const shrunk = { voters: ["a"], learners: ["b", "c", "e"], expect: 5 };
   for (const [up, learners, prepare, call, text] of [
     ["abcd", "", undefined, ["addLearner", "d", "at d"], "d gets a copy of the data, because d has joined"],
     ["abcd", "d", leaves("d"), ["remove", "d"], "d is no longer a member, because d leaves the cluster"],
-    ["abc", "", loses, ["replace", "b", "b", "at b"], "b gets its vote back, because b has started with"],
     ["abcd", "d", leaves("b"), ["replace", "b", "d", "at d"], "d votes instead of b, because b leaves"],
     ["abc", "e", leaves("b"), ["changeMembers", shrunk], "the voters are a, because b leaves"],
   ]) {
@@ -187,33 +182,18 @@ test("keeper: a leader that knew no commit at its previous check gives no vote t
   t.like(await nextCall(scene, cluster), [1, "changeMembers"]);
 });
 
-test("keeper: a vote is restored only if gossip and the group agree that it is lost, and gossip has had time", async (t) => {
+test("keeper: a leader wakes its group for a node that has heard nothing of it", async (t) => {
   const [cluster, store] = [new FakeGroup(), new FakeGroup()];
   const scene = keeping("abc", { cluster, store });
-  for (const [lost, uncounted, wakes] of [
-    ["", "b", false],
-    ["store2 restore", "b", false],
-    ["store", "", true],
-    ["store", "c", true],
+  for (const [lost, wakes] of [
+    ["", false],
+    ["store2 restore", false],
+    ["store", true],
   ]) {
     scene.membership.set("b", "alive", { lost });
-    store.uncounted = [...uncounted];
     await scene.clock.pass(1_000);
     t.deepEqual([store.calls.splice(0), cluster.calls], [wakes ? [["barrier"]] : [], []], lost);
   }
-  store.uncounted = ["b"];
-  store.answer = (name) => Promise.reject(new Error(`${name} has failed.`));
-  const restoring = (seconds, id) => [seconds, "replace", id, id, `at ${id}`];
-  t.deepEqual(await nextCall(scene, store), restoring(1, "b"));
-  store.answer = async () => {};
-  t.deepEqual(await nextCall(scene, store), restoring(1, "b"), "a failed attempt is repeated at once");
-  t.deepEqual(await nextCall(scene, store), restoring(10, "b"));
-  scene.membership.set("b", "alive", { lost: "cluster store" });
-  cluster.uncounted = ["b"];
-  t.deepEqual(await nextCall(scene, cluster), restoring(1, "b"), "another group does not wait");
-  scene.membership.set("c", "alive", { lost: "store" });
-  store.uncounted.push("c");
-  t.deepEqual(await nextCall(scene, store), restoring(1, "c"), "another node does not wait");
 });
 
 test("keeper: a node is added once it has published its process, and votes only with a disk", async (t) => {
@@ -281,7 +261,7 @@ test("keeper: a leaving node hears of each group that has removed it, and a late
   t.deepEqual(left, ["own", "unnumbered"]);
 });
 
-test("keeper: a node publishes its process and its lost votes when they change, next to its other metadata", async (t) => {
+test("keeper: a node publishes its process and the groups that it lacks when they change, next to its other metadata", async (t) => {
   const [cluster, store] = [new FakeGroup(), new FakeGroup()];
   const { clock, membership } = keeping("abc", { cluster, store }, (scene) =>
     scene.membership.set("a", "alive", { disk: "none", lost: "" }),
@@ -290,9 +270,9 @@ test("keeper: a node publishes its process and its lost votes when they change, 
   for (const [updates, [change, lost]] of [
     [() => {}, ""],
     [() => store.become(""), "store"],
-    [() => (cluster.lostDiskSeenBy = ["b"]), "cluster store"],
+    [() => cluster.become(""), "cluster store"],
     [() => store.become("abc"), "cluster"],
-    [() => (cluster.lostDiskSeenBy = undefined), ""],
+    [() => cluster.become("abc"), ""],
   ].entries()) {
     cluster.role = store.role = "follower";
     change();

@@ -8,7 +8,6 @@ const alive = (id, more = {}) => ({
   isAlive: true,
   forMs: 20_000,
   isLeaving: false,
-  hasLostVote: false,
   hasCaughtUp: true,
   ...more,
 });
@@ -22,8 +21,6 @@ function settle(group, nodes, preferred) {
     if (changes.length > 50) throw new Error(`never ends: ${JSON.stringify(changes.slice(-4))}`);
     group = applied(group, change);
     change = nextChange(group, nodes, settings, preferred);
-    // After this change, the node's vote counts again.
-    if (change?.type === "restore") nodes = nodes.map((node) => ({ ...node, hasLostVote: false }));
   }
   return { ...group, changes };
 }
@@ -35,8 +32,6 @@ function applied({ voters, learners }, change) {
       return { voters, learners: [...learners, change.node] };
     case "remove":
       return { voters, learners: without(learners, change.node) };
-    case "restore":
-      return { voters, learners };
     case "replace":
       return {
         voters: [...without(voters, change.leaving), change.joining],
@@ -79,14 +74,6 @@ test("a failed voter is replaced after longer than a restart takes, and kept if 
     reason: "b has not answered for 60 s",
   });
   t.is(nextChange({ voters: ["a", "b", "c"], learners: [] }, with_(1e9), settings), undefined);
-});
-
-test("a node with an empty disk gets its vote back before anything else changes", (t) => {
-  const nodes = [alive("a"), alive("b", { hasLostVote: true }), alive("c"), alive("d")];
-  t.like(nextChange({ voters: ["a", "b", "c"], learners: [] }, nodes, settings), {
-    type: "restore",
-    node: "b",
-  });
 });
 
 test("a node that leaves first passes on its vote, and the last node keeps everything", (t) => {
@@ -134,11 +121,6 @@ test("whatever happens, changes end, and as many voters are alive as possible", 
   }
 });
 
-test("a voter that leaves waits for a node that cannot vote yet, so that the number of voters stays the same", (t) => {
-  const nodes = [alive("a", { isLeaving: true }), alive("b"), alive("c"), alive("d", { hasLostVote: true })];
-  t.is(nextChange({ voters: ["a", "b", "c"], learners: ["d"] }, nodes, settings), undefined);
-});
-
 test("a node that is far behind gets no vote, and votes move to the nodes that the other groups use", (t) => {
   const nodes = (more) => [alive("a"), alive("b"), alive("c"), alive("d", more)];
   const next = (more) =>
@@ -147,7 +129,7 @@ test("a node that is far behind gets no vote, and votes move to the nodes that t
   t.like(next(), { type: "voters", voters: ["a", "b", "d"] });
 });
 
-/** A node is its id and its traits: down `-`, for long `_`, new `*`, behind `<`, leaving `>`, lost vote `?`, no disk `~`. */
+/** A node is its id and its traits: down `-`, for long `_`, new `*`, behind `<`, leaving `>`, no disk `~`. */
 function nodeOf([id, ...traits]) {
   const has = (trait) => traits.includes(trait);
   return alive(id, {
@@ -155,7 +137,6 @@ function nodeOf([id, ...traits]) {
     forMs: has("_") ? settings.forgetAfterMs : has("*") ? settings.steadyMs - 1 : settings.steadyMs,
     hasCaughtUp: !has("<"),
     isLeaving: has(">"),
-    hasLostVote: has("?"),
     hasDisk: !has("~"),
   });
 }
@@ -167,11 +148,9 @@ test("the next change follows from the state of each voter and learner", (t) => 
     ["a b c | d-~", "remove d"],
     ["a~ b~ c~ | d-~", "none"],
     ["a~ b~ c~ | d-", "none"],
-    ["a b c-? | d", "none"],
-    ["a b c | d?", "none"],
     ["a b c | | d- e>", "none"],
     ["a b c> | d | e", "add e"],
-    ["a b c_ | d* e< f> g? h~", "remove f"],
+    ["a b c_ | d* e< f> h~", "remove f"],
     ["a b c_ | d e", "replace c e", "abe"],
     ["a b c> | d* e", "replace c e"],
     ["a b c> | d< e*", "replace c e", "abe"],
@@ -184,7 +163,6 @@ test("the next change follows from the state of each voter and learner", (t) => 
     ["a- b c d e> |", "voters bcd"],
     ["a- b- c d e> |", "voters acd"],
     ["a b c~ |", "none"],
-    ["a b c~? |", "none"],
     ["a b c~ | d", "voters abd"],
     ["a b c~ | d e f", "voters abd"],
     ["a b~ |", "voters a"],

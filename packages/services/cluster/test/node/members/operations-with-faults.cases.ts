@@ -57,7 +57,7 @@ function copyOf(world, id, own) {
 
 /** What `createHost` does to a node's folder. `born` differs in each copy of the folder. */
 const claimOn = ({ id, disk }, born = "1") =>
-  claim(disk, "folder", { cluster: "c", id, born, drawn: "mark" });
+  claim(disk, "folder", { cluster: "c", id, birthOf: async () => born, drawn: "mark" });
 
 /** Three founders and these spares. All services have the item `old`. */
 async function running(...spares) {

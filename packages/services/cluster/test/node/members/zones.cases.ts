@@ -16,7 +16,6 @@ const nodeOf = (text) => ({
   isLeaving: text.includes(">"),
   wasAway: text.includes("^"),
   isLeader: text.includes("!"),
-  hasLostVote: false,
   hasCaughtUp: true,
 });
 
