@@ -44,7 +44,7 @@ export class Floor {
           barrier,
           propose: (command, wait) => log.propose(command, wait),
           status: () => log.status(),
-          inspect: () => (log as Partial<Changeable>).inspect?.() ?? {},
+          inspect: () => (log as Pick<Changeable, "inspect">).inspect?.() ?? {},
         },
         missing() {
           // A node without a vote does not know the group's version. Its copy shows whether the rules for writes are current.
