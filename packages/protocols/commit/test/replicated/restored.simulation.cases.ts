@@ -41,6 +41,8 @@ for (const [groups, start] of Object.entries({ stores, decisions }))
     await restore(world, ["n3"]);
     t.deepEqual(warned(world), []);
     await restore(world, all);
+    t.deepEqual(warned(world), []);
+    await restart(world, all, (id) => world.adopt(id));
     t.deepEqual(warned(world), all);
     await restart(world, all);
     for (const id of all) await restore(world, [id]);

@@ -31,6 +31,8 @@ async function copies(program = { deployment: "shop" }) {
   const world = new World({
     seed: 1,
     nodes: program.nodes ?? 3,
+    // A sole voter with an empty folder would otherwise wait for the dead coordinator.
+    machines: { peers: () => [] },
     async start(host, ids) {
       const { deployment, voters = ids } = program;
       const participants = servers.map((one, i) =>

@@ -37,7 +37,7 @@ onPostgres(
           ({ folder }) =>
             new Pool({ host: folder, user: "coterie", database: "postgres", options: "-csearch_path=guide" }),
         );
-        const bank = await openBank(host, ...pools, { first: true });
+        const bank = await openBank(host, ...pools);
         t.teardown(async () => {
           for (const part of [bank.coordinator, host]) await part.close();
           for (const pool of pools) await pool.end();
