@@ -1,5 +1,4 @@
 import type { Cancel, NodeId } from "@coterie/ports";
-import type { Sender } from "./messages.ts";
 import type { Questions } from "./questions.ts";
 
 /**
@@ -11,6 +10,7 @@ export class Survey {
   readonly names: Set<number> = new Set();
   readonly unlisted: Set<string> = new Set();
   readonly #questions: Questions;
+  readonly #hosts: readonly NodeId[];
   readonly #done: () => void;
   readonly #awaited: Map<NodeId, Cancel> = new Map();
 
@@ -18,11 +18,17 @@ export class Survey {
   constructor(questions: Questions, hosts: readonly NodeId[], done: () => void) {
     this.#questions = questions;
     this.#done = done;
-    for (const host of hosts) {
-      const cancel = questions.ask(host, {}, ({ mark }) => {
+    this.#hosts = hosts;
+    this.#askMarks();
+  }
+
+  #askMarks(): void {
+    this.cancel();
+    for (const host of this.#hosts) {
+      const cancel = this.#questions.ask(host, {}, ({ mark }) => {
         this.marks.set(host, mark);
         this.#awaited.delete(host);
-        if (this.#awaited.size === 0) for (const one of hosts) this.#askNames(one, 0);
+        if (this.#awaited.size === 0) for (const one of this.#hosts) this.#askNames(one, 0);
       });
       this.#awaited.set(host, cancel);
     }
@@ -32,15 +38,16 @@ export class Survey {
     return this.#awaited.keys();
   }
 
-  #askNames(host: NodeId, namesFrom: number, earlier?: Sender): void {
+  #askNames(host: NodeId, namesFrom: number, epoch?: number): void {
     const cancel = this.#questions.ask(host, { namesFrom }, (page) => {
+      // The lost folder may have passed a group on to a host that has given its names already.
+      if (page.mark !== this.marks.get(host)) return this.#askMarks();
       // Another process may have the names in another order.
-      if (earlier && (earlier.mark !== page.mark || earlier.epoch !== page.epoch))
-        return this.#askNames(host, 0);
+      if (epoch !== undefined && epoch !== page.epoch) return this.#askNames(host, 0);
       const { names = [], unlisted = [] } = page;
       for (const name of names) this.names.add(name);
       for (const folder of unlisted) this.unlisted.add(folder);
-      if (page.hasMore) return this.#askNames(host, namesFrom + names.length, page);
+      if (page.hasMore) return this.#askNames(host, namesFrom + names.length, page.epoch);
       this.#awaited.delete(host);
       if (this.#awaited.size === 0) this.#done();
     });

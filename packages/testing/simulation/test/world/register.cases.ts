@@ -126,31 +126,44 @@ test("register: names are collected after all marks", async (t) => {
   t.is((await enter(world, "n1", "raft/meanwhile")).recorded, undefined);
 });
 
-test("register: a host that restarts between two pages gives its names again", async (t) => {
-  const world = worldOf(2);
-  const names = (prefix) => Array.from({ length: 5_000 }, (_, i) => `${prefix}${i}`);
-  await on(world, "n2", (host) => host.register.list("raft-groups", names("new")));
-  const copy = world.backUp("n2");
-  restart(world, "n2", () => world.wipe("n2"));
-  await on(world, "n2", (host) => host.register.list("raft-groups", names("old")));
-  let answers = 0;
+/** Crashes a host instead of its `nth` message. */
+function crashAtMessage(world, id, nth) {
+  let count = 0;
   world.onStep(({ node, type }) => {
-    if (node === "n2" && type === "message" && ++answers === 3)
-      restart(world, "n2", () => world.restore("n2", copy));
+    if (node === id && type === "message" && ++count === nth) world.crash(id);
     return 0;
   });
-  const both = { voters: ["n1", "n2"] };
-  const entry = await enter(world, "n1", "raft/first", both);
-  let seen = entry;
-  await on(world, "n1", (host) =>
-    entry.askPeers(
-      both.voters,
-      async () => (seen = await host.register.enter("raft-groups/new0", entering(both))),
-    ),
+}
+
+test("register: a folder that is lost between the rounds makes all hosts give their names again", async (t) => {
+  const world = worldOf();
+  await enter(world, "n2", "raft/passed-on");
+  crashAtMessage(world, "n2", 2);
+  const founding = await found(world, "n1", "raft/first");
+  t.deepEqual(founding.entry.awaited.silent, ["n2"]);
+  await enter(world, "n3", "raft/passed-on");
+  restart(world, "n2", () => world.wipe("n2"));
+  await on(world, "n1", () => founding.entry.askPeers(voters, () => founding.entry[Symbol.dispose]()));
+  await world.runFor(2_000);
+  t.is((await enter(world, "n1", "raft/passed-on")).recorded, undefined);
+  t.is((await enter(world, "n1", "raft/new")).recorded.get("n2"), await markOf(world, "n2"));
+});
+
+test("register: a host that restarts between two pages gives its names again", async (t) => {
+  const world = worldOf();
+  const names = Array.from({ length: 9_000 }, (_, i) => `raft/g${i}`);
+  await enter(world, "n2", "raft/kept");
+  // A compaction moves the destroyed names before the others, and an unread one onto the first page.
+  await on(world, "n2", ({ register }) => Promise.all(names.map((name) => register.release(name))));
+  await world.runFor(1_000);
+  crashAtMessage(world, "n2", 3);
+  const founding = await found(world, "n1", "raft/first");
+  world.start("n2");
+  t.true(await world.until(() => founding.isDone, 2_000));
+  const offers = await on(world, "n1", ({ register }) =>
+    Promise.all(names.map((name) => register.offer(name, voters))),
   );
-  await world.runFor(5_000);
-  t.not(seen, entry);
-  t.is(seen.recorded, undefined);
+  t.false(offers.some(({ recorded }) => recorded));
 });
 
 test("register: a host renews its record when another folder asks, also without an open group", async (t) => {
