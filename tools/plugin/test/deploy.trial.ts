@@ -170,7 +170,7 @@ async function growShrinkAndRestore(t: ExecutionContext, cluster: Deployment, gr
   for (const node of ["n4", "n5"].map((id) => cluster.start(id))) {
     await node.ready();
     t.true((await node.ask("tags")).includes("early"));
-    t.false(await node.ask("isAcceptor"));
+    t.false(await node.ask("isFounder"));
     await node.ask("startTraffic");
   }
   await votersAre(cluster.ids);
@@ -285,7 +285,7 @@ test("under steady requests, an app gets a new group and crdt, and then grows, s
     for (const node of Object.values(nodes)) await node.ready();
     await serves(nodes[id], "counter", "bank");
     t.is(await nodes[id].ask("propose", "second"), "first");
-    t.true(await nodes[id].ask("isAcceptor"));
+    t.true(await nodes[id].ask("isFounder"));
     await becomes(t, () => nodes[id].ask("members"), { n1: "alive", n2: "alive", n3: "alive" });
   };
   for (const node of processes) await serves(node, "counter", "bank");
@@ -459,7 +459,7 @@ test("each machine is replaced in turn while another cluster inherits its addres
     t.is(await node.ask("total"), total);
     t.deepEqual(await node.ask("balances"), balances);
     t.is(await node.ask("propose", "second"), "first");
-    t.false(await node.ask("isAcceptor"));
+    t.false(await node.ask("isFounder"));
     for (const one of ids) await becomes(t, () => nodes[one].ask("members"), alive);
     t.deepEqual(await node.ask("owners"), owners);
   }
@@ -483,26 +483,26 @@ test("each machine is replaced in turn while another cluster inherits its addres
   t.deepEqual(await nodes.n3.ask("balances"), balances);
   t.deepEqual(await nodes.n3.ask("tags"), ids);
   t.is(await nodes.n3.ask("propose", "third"), "first");
-  t.false(await nodes.n3.ask("isAcceptor"));
+  t.false(await nodes.n3.ask("isFounder"));
   t.regex(cluster.output, /cluster production .*cluster staging/);
   t.notRegex(cluster.output, /keepAll/);
 });
 
-test("a folder that moves to a new machine keeps its data and its acceptor", async (t) => {
+test("a folder that moves to a new machine keeps its data and the chosen value, and gets its votes back", async (t) => {
   const cluster = await Deployment.create(t);
   const { nodes, machines } = cluster;
   await cluster.found();
   await nodes.n1.ask("transfer", "n2", 5);
+  await nodes.n2.ask("propose", "first");
   await nodes.n2.stop();
   const { data } = machines.n2;
   await cluster.newMachine("n2");
   cpSync(data, machines.n2.data, { recursive: true });
   await cluster.start("n2").ready();
   t.deepEqual(await nodes.n3.ask("balances"), [95, 105, 100]);
-  t.true(await nodes.n2.ask("isAcceptor"));
   await nodes.n1.stop();
   await nodes.n2.ask("add");
-  t.is(await nodes.n2.ask("propose", "first"), "first");
+  t.is(await nodes.n2.ask("propose", "second"), "first");
 });
 
 test("a replacement is found by nodes that have restarted with its old address", async (t) => {

@@ -112,7 +112,7 @@ for (const protocols of choices) {
     for (const id of ["n4", "n5"]) {
       await cluster.join(id);
       if (has("crdt")) t.deepEqual(await world.call(id, ({ tags }) => tags.values()), ["early"]);
-      if (has("paxos")) t.like(world.node(id).choice, { chosen: "first", isAcceptor: false });
+      if (has("paxos")) t.like(world.node(id).choice, { chosen: "first", isFounder: false });
     }
     await cluster.consistsOf(ids);
 
@@ -123,7 +123,7 @@ for (const protocols of choices) {
     await cluster.consistsOf(ids);
     if (has("paxos"))
       t.deepEqual(
-        ids.filter((id) => world.node(id).choice.isAcceptor),
+        ids.filter((id) => world.node(id).choice.isFounder),
         founders,
       );
     if (!has("commit")) return;

@@ -14,7 +14,7 @@ export async function runExamples(host, stack, _logger, signal): Promise<void> {
     tag: (tag) => stack.tags.add(tag),
     tags: () => stack.tags.values(),
     propose: (value) => stack.choice.propose(value),
-    isAcceptor: () => stack.choice.isAcceptor,
+    isFounder: () => stack.choice.isFounder,
     transfer: (to, amount) => stack.bank.transfer(to, amount),
     balances: () => stack.bank.balances(),
     members: () => Object.fromEntries(stack.members.members().map(({ id, state }) => [id, state])),
