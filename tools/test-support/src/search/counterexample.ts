@@ -61,13 +61,13 @@ export function shorten(
     const taken: Input[] = [];
     for (const input of inputs) {
       const state = states.get(input.to)!;
-      if (state.error !== undefined) break;
       const isAction = state.actions.some(({ name }) => nodes.action(input.to, name).number === input.number);
       if (!(isAction ? allows(input, [...states.values()]) : sent.has(input.number))) continue;
       const step = nodes.step(state, completed(input, states.values()));
       states.set(input.to, step.next);
       for (const { number } of step.sent) sent.add(number);
       taken.push(input);
+      if (step.next.error !== undefined) break;
     }
     return isViolation([...states.values()]) ? taken : undefined;
   };

@@ -8,8 +8,8 @@ import { budgetsOf, firstScene, type Scope, violationIn } from "./scope.ts";
 export interface WalkedScope<View = never> extends Omit<Scope<View>, "lost" | "situations"> {
   /** Whether the fault model allows an action now, if that depends on other nodes. Default: it does. */
   readonly allows?: (action: Input, views: readonly View[]) => boolean;
-  /** A last argument for an action, if the node needs a fact about other nodes for its history. */
-  readonly argumentOf?: (action: Input, views: readonly View[]) => number | undefined;
+  /** A last argument for an action, if the node needs a fact about other nodes for its history. No comma or space. */
+  readonly argumentOf?: (action: Input, views: readonly View[]) => number | string | undefined;
   /** Chooses the steps, for situations that single random steps hardly reach. Yields `undefined` for a random step. */
   readonly guide?: (walk: Guided<View>) => Iterator<Input | undefined, void>;
 }

@@ -1,13 +1,14 @@
 import { demand } from "@coterie/test-support/search/search";
 import { postponedCampaignAt } from "../../../src/core/election/election-timeout.ts";
 import { earlyCampaignAt } from "../../../src/core/election/suspicion.ts";
+import { rollCallAt } from "../../../src/core/folders/roll-call.ts";
 import { MemberNode } from "./member-node.ts";
 
 const deadlines = {
   "election timer": (s) => s.electionDeadline,
   "heartbeat timer": (s) => s.heartbeatDeadline,
   "handover timer": (s) => s.handover?.deadline,
-  "greeting timer": (s) => s.identity?.deadline,
+  "roll call timer": rollCallAt,
   "commit notice timer": (s) => s.commitNotices.deadline,
   "read timer": (s) => s.reads.deadline,
   "hint timer": earlyCampaignAt,
@@ -174,8 +175,11 @@ export class CalledNode extends MemberNode {
     core.reach(core.inspection.members.configuration, now);
     core.follower("c", now);
     core.lag("c");
+    core.refusedAt("c");
     core.contact("c", now);
     core.spreadSuccessor([], now);
+    // The node handles this message, and the core must bear it.
+    core.receive("d", { term: 0, body: { $case: "removed", value: { membersIndex: 0 } } }, now);
   }
 
   leaveJoint() {

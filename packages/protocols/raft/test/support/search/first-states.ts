@@ -1,6 +1,18 @@
 // Scripts that bring three members into a state from which rare cases are only a few steps away.
 import { demand } from "@coterie/test-support/search/search";
 
+/** The founders call the roll until they may campaign. */
+export function found(scene, ids) {
+  const waiting = () => [...ids].filter((id) => scene.view(id).callsRoll);
+  for (let rounds = 0; waiting().length > 0; rounds++) {
+    demand(rounds < 9, "the founders do not agree");
+    for (const id of waiting()) scene.act(id, "timeout");
+    scene.settle(ids);
+    for (const id of ids) if (scene.can(id, "peersAgree")) scene.act(id, "peersAgree");
+    scene.settle(ids);
+  }
+}
+
 /** The first of these nodes wins an election among them. Its first entry is not sent yet. */
 function elect(scene, ids) {
   const [id] = ids;
@@ -21,6 +33,14 @@ function lead(scene, ids) {
 /** `a` leads, and all members have committed its first entry. */
 export function stableLeader(scene) {
   lead(scene, "abc");
+}
+
+/** Like `stableLeader`, and `a` knows the mark of `d`. */
+export function heardNewcomer(scene) {
+  lead(scene, "abc");
+  scene.act("a", "probe");
+  scene.settle("ad");
+  scene.loseMessages();
 }
 
 /** `a` leads, and its requests with a new command are in flight. */
@@ -152,4 +172,34 @@ export function lateReadResponse(scene) {
   scene.settle("ac", /readRequest|heartbeat/);
   scene.act("a", "propose");
   scene.settle("ab");
+}
+
+/** `a` has committed a command with `b`, which has since taken this action. Its copy is from before the command. */
+export const lostAcknowledgement = (action) => (scene) => {
+  lead(scene, "abc");
+  scene.act("b", "backUp");
+  scene.act("a", "propose");
+  scene.settle("ab");
+  scene.act("b", action);
+  scene.loseMessages();
+};
+
+/** `b` was emptied and has caught up. The joint configuration that lists its mark is in flight. */
+export function renewal(scene) {
+  lead(scene, "abc");
+  scene.act("b", "empty founder");
+  for (let count = 0; count < 4 && scene.view("a").membersIndex === 0; count++) {
+    scene.act("a", "timeout");
+    scene.settle("abc", /heartbeat|appendResponse|appendRequest (?!.*kind: 2)/);
+  }
+}
+
+/** Like `staleLeader`, but `b` has compacted its log. Its snapshot for `a`, which ends before the log of `a`, is in flight. */
+export function shortSnapshot(scene) {
+  staleLeader(scene);
+  scene.act("b", "compact");
+  scene.act("b", "timeout");
+  scene.settle("ab", /heartbeat|append/);
+  scene.loseMessages(/snapshot/);
+  demand(scene.network.length === 1, "no snapshot is in flight");
 }

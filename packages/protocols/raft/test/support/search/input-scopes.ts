@@ -1,6 +1,7 @@
 // Small scopes for the inputs that member-scopes.ts leaves out. Raft and Multi-Paxos search all of them.
 import { CalledNode } from "./called-node.ts";
 import * as first from "./first-states.ts";
+import { folderScopes } from "./folder-scopes.ts";
 import { memberScope } from "./member-scope.ts";
 import { readScopes } from "./read-scopes.ts";
 
@@ -10,6 +11,7 @@ const leases = { options: { leaseReads: true } };
 
 const scopes = {
   ...readScopes,
+  ...folderScopes,
   "crowded-follower": {
     prepare: first.uncommittedEntry,
     budgets: { "campaign b": 1, "crowd c": 1, "relieve c": 1 },
@@ -128,7 +130,7 @@ const scopes = {
     setup: { changes: ["c"], explicitLeave: true },
     prepare: first.stableLeader,
     budgets: { "change a": 1, "leaveJoint a": 1, "stall a": 1 },
-    lost: /heartbeat|greeting|timeoutNow|b>|>b/,
+    lost: /heartbeat|rollCall|timeoutNow|b>|>b/,
     situations: ["joint configuration is left"],
   },
   probes: {
@@ -158,11 +160,11 @@ const scopes = {
     lost: withoutB,
     situations: ["snapshot replaces a log", "command is committed"],
   },
-  greetings: {
-    isNew: true,
-    budgets: { "timeout a": 1, "stall a": 1 },
-    lost: /vote|poll|b>|>b/,
-    situations: ["greeting timer"],
+  "rival-log": {
+    prepare: first.shortSnapshot,
+    budgets: { "stall a": 1, "crash a": 1 },
+    lost: /heartbeat|c>|>c/,
+    situations: ["snapshot replaces a log", "crash loses a write"],
   },
   "other-founders": {
     setup: { firstMembersOf: { a: "one", b: "other", c: "one" }, options: { marksFolder: false } },

@@ -1,8 +1,11 @@
-import { EntryKind, logStart, Recovery } from "@coterie/log-engine";
-import { fingerprint } from "@coterie/test-support/search/fingerprint";
+import { logStart, Recovery } from "@coterie/log-engine";
+import { demand } from "@coterie/test-support/search/search";
 import { fixedRandom, SearchedNode } from "@coterie/test-support/search/searched-node";
+import { logIdOf } from "../../../src/core/folders/charter.ts";
+import { rollCallAt } from "../../../src/core/folders/roll-call.ts";
 import { defaultLeaderOptions, HardState } from "../../../src/leader.ts";
 import { recordsOf } from "../driven-cores.ts";
+import { nameOf, withoutData } from "./names.ts";
 import { quorumsOf } from "./quorums.ts";
 
 export const electionTimeoutMs = 1_000;
@@ -11,34 +14,29 @@ export const campaigning = new Set(["voteRequest", "poll", "prepare", "look", "n
 
 const membersOf = (ids) => [...ids].map((id) => ({ id, address: "" }));
 
-const contents = {
-  [EntryKind.COMMAND]: (data) => String.fromCharCode(...data),
-  [EntryKind.CONFIGURATION]: (data) => `members ${fingerprint(data).slice(0, 6)}`,
-  [EntryKind.NOOP]: (data) => (data.length > 0 ? `first ${data.at(-1)}` : ""),
-  [EntryKind.WITHHELD]: () => "?",
-};
-const knownNames = new WeakMap();
+/** The folders of `a` have the marks 100, 101 and so on, and those of `b` begin with 200. */
+export const markOf = (id, serial) => 100 * (id.charCodeAt(0) - 96) + serial;
 
-/** An entry as `term/content`. A witness has `?` in place of data. */
-export function nameOf(entry) {
-  if (!knownNames.has(entry)) knownNames.set(entry, `${entry.term}/${contents[entry.kind](entry.data)}`);
-  return knownNames.get(entry);
-}
-
-const withoutData = (name) => name.replace(/^(\d+)\/(?!members).+/, "$1/?");
+/** The one history of a walk that has begun without a charter. Its first leaders draw ids below `drawnIdMax`. */
+const uncharted = 1;
+const drawnIdMax = 1_000;
 
 /** A member of a log with a leader, with the options that `openConsensus` gives it. Runs a core of Raft, Multi-Paxos or Zab. */
 export class MemberNode extends SearchedNode {
   hardState = undefined;
   journal = [];
-  /** The latest snapshot: `meta`, and the names of its `entries`. */
+  /** The latest snapshot: `meta`, the names of its `entries`, and the `history` in which they were committed. */
   snapshot = undefined;
   /** The state machine: the names of the applied entries. */
   applied = [];
   /** The members that are waiting for a snapshot. */
   transfers = [];
-  /** The remaining fields are the node's history, which only the checks use. For each term that it has led: its first log. */
+  /** The remaining fields are the past, which only the checks use. The last views of this node's earlier folders. */
+  former = [];
+  /** For each term that this folder has led: its first log. */
   led = [];
+  /** The histories that it has begun, with their first voters. */
+  began = [];
   /** Each entry that it has seen committed, its term at that time, and the deciding voters if it was the leader. */
   committed = [];
   /** The indexes at which it has served reads. */
@@ -48,6 +46,7 @@ export class MemberNode extends SearchedNode {
   constructor(id, setup) {
     super(id);
     this.setup = setup;
+    this.isOriginal = setup.options?.marksFolder === false;
   }
 
   open() {
@@ -82,15 +81,41 @@ export class MemberNode extends SearchedNode {
     return { ...this.setup.optionsOf?.[this.id], epoch: this.starts };
   }
 
-  /** Each member needs its own mark. */
+  get mark() {
+    return markOf(this.id, this.former.length);
+  }
+
+  /** Each folder draws other numbers. Marks and the ids of histories stay small. */
   ownRandom() {
-    return { uint32: () => this.id.charCodeAt(0) };
+    const { mark } = this;
+    const share = ((37 * mark) % 1_009) / 1_009;
+    const small = { [2 ** 20 - 1]: 0, [2 ** 31 - 1]: mark };
+    return {
+      uint32: () => mark - 1,
+      between: (min, max) => small[max] ?? min + Math.floor(share * (max - min)),
+    };
+  }
+
+  /** The history of the entries in the log. */
+  history() {
+    const { s } = this.core;
+    if (s.log.lastIndex === 0) return undefined;
+    const id = logIdOf(s) ?? uncharted;
+    return id < drawnIdMax ? uncharted : id;
+  }
+
+  forgetFolder() {
+    Object.assign(this, { led: [], began: [], committed: [], reads: [] });
   }
 
   restart() {
     this.reach("crash loses a write", this.pending.length > 0);
     this.reach("leader crashes", this.core?.inspection.role === "leader");
     super.restart();
+    demand(
+      this.log().join() === this.stored().join(),
+      "a member restarts with another log than it has stored",
+    );
     // For the same reason as in `receive`: a restarted member ignores candidates for this long.
     if (this.starts > 1) this.now += electionTimeoutMs;
   }
@@ -109,7 +134,7 @@ export class MemberNode extends SearchedNode {
   journaled() {
     let names = [];
     for (const { record } of this.journal)
-      if (record.$case === "installed") names = this.snapshot.entries.slice(0, record.value.index);
+      if (record.$case === "installed") names = this.snapshot?.entries.slice(0, record.value.index) ?? [];
       else if (record.$case === "entry")
         names.splice(record.value.index - 1, names.length, nameOf(record.value));
     return names;
@@ -163,8 +188,8 @@ export class MemberNode extends SearchedNode {
   sendSnapshot({ to, stateless }) {
     if (!this.transfers.includes(to)) this.transfers.push(to);
     if (this.snapshot === undefined) this.takeSnapshot();
-    const { meta, entries } = this.snapshot;
-    const snapshot = { meta, entries: stateless ? entries.map(withoutData) : entries };
+    const { entries } = this.snapshot;
+    const snapshot = { ...this.snapshot, entries: stateless ? entries.map(withoutData) : entries };
     this.sent.push({ to, message: { snapshot, origin: { ...this.core.history, hasState: !stateless } } });
   }
 
@@ -175,10 +200,7 @@ export class MemberNode extends SearchedNode {
     // A member that hears from a leader ignores candidates, which is the same as losing their requests. So it stops waiting.
     if (campaigning.has($case) && !value.transfer && (message.term >= term || /poll|look/.test($case)))
       this.core.forgetLeader(this.now);
-    this.reach(
-      "candidate meets a newer log",
-      campaigning.has($case) && (value.lastLogTerm ?? value.lastTerm) < log.last.term,
-    );
+    this.reach("candidate meets a newer log", campaigning.has($case) && value.lastLogTerm < log.last.term);
     this.reach(
       "candidate borrows entries",
       $case === "lend" && role === "candidate" && message.term === term,
@@ -205,14 +227,20 @@ export class MemberNode extends SearchedNode {
     if (commitIndex <= this.committed.length) return;
     const quorums = members && quorumsOf(members);
     const names = this.log().slice(this.committed.length, commitIndex);
-    this.committed = [...this.committed, ...names.map((name) => ({ name, term, quorums }))];
+    const isOfSnapshot = !quorums && commitIndex === this.snapshot?.meta.index;
+    const history = isOfSnapshot ? this.snapshot.history : this.history();
+    this.committed = [...this.committed, ...names.map((name) => ({ name, term, history, quorums }))];
   }
 
   observe() {
     const { role, term, members } = this.core.inspection;
     this.noteCommits(undefined);
-    if (role === "leader" && !this.led.some((one) => one.term === term))
-      this.led = [...this.led, { term, log: this.log(), quorums: quorumsOf(members) }];
+    if (role !== "leader" || this.led.at(-1)?.term === term) return;
+    const [history, log] = [this.history(), this.log()];
+    this.led = [...this.led, { term, history, log, quorums: quorumsOf(members) }];
+    if (log.length > 1) return;
+    const isVouchedFor = this.core.s.options.needsAllFounders === false && members.voters.length === 1;
+    this.began = [...this.began, { history, voters: members.configuration.voters, isVouchedFor }];
   }
 
   actions() {
@@ -267,6 +295,11 @@ export class MemberNode extends SearchedNode {
     );
   }
 
+  /** Lets the leader hear the folders that it may add. */
+  probe() {
+    this.core.probe([...this.setup.nodes], this.now);
+  }
+
   handOver(to) {
     this.core.transferLeadership(to, this.now);
   }
@@ -279,7 +312,8 @@ export class MemberNode extends SearchedNode {
     const { index, term, time } = this.core.inspection.log.position(this.applied.length);
     const { configuration, index: configurationIndex } = this.core.membersAt(index);
     const meta = { index, term, time, configuration, configurationIndex };
-    if (!(this.snapshot?.meta.index > index)) this.snapshot = { meta, entries: this.applied };
+    const { history } = this.committed[index - 1];
+    if (!(this.snapshot?.meta.index > index)) this.snapshot = { meta, entries: this.applied, history };
     return index;
   }
 
@@ -294,11 +328,12 @@ export class MemberNode extends SearchedNode {
   }
 
   disk() {
-    return { ...this.storedVote(), log: this.stored() };
+    const { id, mark, isOriginal } = this;
+    return { id, mark, isOriginal, ...this.storedVote(), log: this.stored() };
   }
 
   view() {
-    const { id, led, committed, applied, reads } = this;
+    const { id, former, led, began, committed, applied, reads } = this;
     const { role, term, commitIndex, members } = this.core.inspection;
     const membersIndex = members.index;
     return {
@@ -308,9 +343,13 @@ export class MemberNode extends SearchedNode {
       commitIndex,
       membersIndex,
       log: this.log(),
-      disks: [this.disk()],
+      history: this.history(),
+      disk: this.disk(),
+      callsRoll: rollCallAt(this.core.s) < Number.POSITIVE_INFINITY,
       isWitness: this.core.s.options.isWitness,
+      former,
       led,
+      began,
       committed,
       applied,
       reads,

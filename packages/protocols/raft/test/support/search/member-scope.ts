@@ -1,5 +1,6 @@
 import { deserialize, serialize } from "node:v8";
 import { freeze } from "@coterie/test-support/search/fingerprint";
+import { found } from "./first-states.ts";
 import { MemberNode } from "./member-node.ts";
 import { checkMembers } from "./properties.ts";
 
@@ -11,18 +12,18 @@ function withSnapshots(codec) {
   };
 }
 
-/** A scope for a protocol's `createCore` and `codec`. Unless `isNew`, the members greet each other before `prepare` runs. */
+/** A scope for a protocol's `createCore` and `codec`. Unless `isNew`, the voters agree on their charter before `prepare` runs. */
 export function memberScope(
   { createCore, codec },
   { nodes = "abc", Node = MemberNode, isNew, setup, prepare, ...scope },
 ) {
-  const fixed = freeze({ voters: "abc", ...setup, createCore });
+  const fixed = freeze({ voters: "abc", nodes, ...setup, createCore });
   return {
     nodes,
     create: (id) => new Node(id, fixed),
     codec: withSnapshots(codec),
     prepare(scene) {
-      if (!isNew) scene.settle(nodes);
+      if (!isNew) found(scene, nodes);
       prepare?.(scene);
     },
     check: checkMembers,

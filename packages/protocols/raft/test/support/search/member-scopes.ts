@@ -62,7 +62,7 @@ const scopes = {
     setup: { changes: ["a", "b", "ab", "bc"] },
     prepare: first.stableLeader,
     budgets: { "change a": 1, "campaign b": 1 },
-    lost: /heartbeat|greeting/,
+    lost: /heartbeat|rollCall/,
     situations: [
       "member change is committed",
       "joint configuration is left",
@@ -73,7 +73,7 @@ const scopes = {
     setup: { changes: ["b"] },
     prepare: first.stableLeader,
     budgets: { "change a": 1, crash: 1 },
-    lost: /heartbeat|greeting|timeoutNow/,
+    lost: /heartbeat|rollCall|timeoutNow/,
     situations: ["joint configuration is left", "leader crashes"],
   },
   snapshot: {
@@ -114,7 +114,7 @@ const scopes = {
     setup: { changes: ["a", "b", "ab", "bc"] },
     prepare: first.stableLeader,
     budgets: { "change a": 1, campaign: 1, crash: 1 },
-    lost: /heartbeat|greeting/,
+    lost: /heartbeat|rollCall/,
     situations: [
       "joint configuration is left",
       "leader is elected in a joint configuration",
@@ -124,7 +124,7 @@ const scopes = {
   "new-member": {
     nodes: "abcd",
     setup: { changes: ["abd"] },
-    prepare: first.stableLeader,
+    prepare: first.heardNewcomer,
     budgets: { "change a": 1, "campaign b": 1 },
     lost: /heartbeat|>c|c>/,
     situations: ["member change is committed", "joint configuration is left"],
@@ -133,7 +133,7 @@ const scopes = {
     setup: { commitQuorum: 1, changes: ["ab"] },
     prepare: first.stableLeader,
     budgets: { "change a": 1, "campaign b": 1 },
-    lost: /heartbeat|greeting/,
+    lost: /heartbeat|rollCall/,
     situations: ["member change is committed", "joint configuration is left"],
   },
 };

@@ -1,9 +1,14 @@
-// Each walk draws a group, its quorums and its faults. It draws only what the manual promises to survive.
+// Each walk draws a group, its quorums, how it begins, and its faults. Any folder may be lost or restored at any time.
+import { checkCalm } from "./calm.ts";
 import { episodes } from "./episodes.ts";
+import { surroundingsOf } from "./histories.ts";
+import { markOf } from "./member-node.ts";
 import { memberScope } from "./member-scope.ts";
+import { checkMembers, pastOf } from "./properties.ts";
+import { mayElect, quorumsOf } from "./quorums.ts";
 import { ReadingNode } from "./reading-node.ts";
 
-const usual = ["timeout", "propose", "campaign", "endTransfer", "leaveJoint", "endPatience"];
+const usual = ["timeout", "propose", "campaign", "endTransfer", "leaveJoint", "upgrade"];
 const others = [
   "crash",
   "stall",
@@ -35,16 +40,41 @@ function drawList(draws, nodes, witness) {
   return { voters, learners, ...(draws.chance(0.6) && drawQuorum(draws, nodes, voters)) };
 }
 
+/**
+ * The founders' records of the hosts. Before the group was opened, some hosts were replaced, one after the other. Each host has
+ * a record from some time after its own replacement, or none.
+ */
+function drawRecords(draws, voters) {
+  const times = Object.fromEntries(voters.map((id) => [id, draws.pick([0, 0, 1, 2])]));
+  const recordAt = (time) =>
+    Object.fromEntries(voters.map((id) => [id, markOf(id, times[id] > time ? 99 : 0)]));
+  const holders = voters.filter(() => draws.chance(0.9));
+  return Object.fromEntries(
+    holders.map((id) => [id, recordAt(Math.max(times[id], draws.pick([0, 0, 1, 2])))]),
+  );
+}
+
+function drawBeginning(draws, nodes, voters) {
+  const way = draws.pick(["unanimous", "unanimous", "records", "records", "majority", "upgrade"]);
+  if (way === "records") return { records: drawRecords(draws, voters) };
+  if (way === "upgrade") return { isOld: true };
+  if (way !== "majority") return {};
+  return draws.chance(0.6) ? { hasty: nodes, staysHasty: true } : { hasty: draws.nodes(nodes, 1) };
+}
+
 function draw(draws, protocol) {
-  const nodes = draws.pick(["abc", "abcd", "abcd", "abcd", "abcde"]);
+  const nodes = draws.pick(["abc", "abcd", "abcd", "abcde", "abcde"]);
   const voters = [...nodes.slice(0, draws.pick([1, 2, 3, 3, 3, 3, 3, 4, 4, 4, 5, 5]))];
   const quorums = draws.chance(0.3)
     ? [drawQuorum(draws, nodes, voters), drawQuorum(draws, nodes, voters), {}]
     : [];
   const witness = quorums.length === 0 && voters.length > 1 && draws.chance(0.3) ? voters.at(-1) : undefined;
   const priorities = draws.chance(0.2) ? { [draws.pick(nodes)]: 1 } : {};
+  const faults = ["empty", "restore", "adopt"].filter((kind) => draws.chance(kind === "adopt" ? 0.35 : 0.6));
   const setup = {
     nodes,
+    ...drawBeginning(draws, nodes, voters),
+    copiesEachWrite: faults.includes("restore"),
     first: { voters, witness, priorities, ...quorums[0] },
     quorums,
     lists: draws.chance(0.4) ? [1, 2, 3].map(() => drawList(draws, nodes, witness)) : [],
@@ -63,58 +93,71 @@ function draw(draws, protocol) {
     ...others.filter(
       (kind) => draws.chance(0.6) || (setup.options.leaseReads && leaseThreats.includes(kind)),
     ),
-    ...(draws.chance(0.85) ? ["assign", "empty"] : []),
+    ...faults,
+    ...(draws.chance(0.7) ? ["assign", "promoteAll", "probe"] : []),
     ...(setup.lists.length > 0 ? ["setMembers"] : []),
     ...(setup.options.leasesOnDemand ? ["wantLease"] : []),
   ];
   return memberScope(protocol, {
     name: JSON.stringify({ ...setup, kinds: kinds.slice(usual.length).join() }),
     ...{ nodes, setup, Node: ReadingNode, isNew: true },
-    budgets: Object.fromEntries(kinds.map((kind) => [kind, 20])),
+    // Many lost folders end most groups, so the episodes bring most of these faults.
+    budgets: Object.fromEntries(
+      kinds.map((kind) => [kind, faults.includes(kind) ? draws.pick([0, 1, 9]) : 20]),
+    ),
     guide: (walk) => episodes(walk, draws, nodes, kinds),
     allows: (action, views) => allows(action, views, setup),
     argumentOf({ to, name }, views) {
-      if (name.startsWith("empty")) return removalOf(to, views);
-      return name.startsWith("read") ? committedIn(views).length : undefined;
+      if (/^(empty|restore|adopt|upgrade)/.test(name)) return surroundingsOf(to, views, pastOf(views));
+      if (!name.startsWith("read")) return undefined;
+      return (
+        [...pastOf(views).histories].map(([history, { length }]) => `${history}:${length}`).join("+") ||
+        "none"
+      );
+    },
+    check(views, state) {
+      checkMembers(views, state);
+      if (state.isLast) checkCalm(state.scene(), setup, state.reach);
     },
   });
 }
 
-const committedIn = (views) =>
-  views.map((view) => view.committed).reduce((a, b) => (b.length > a.length ? b : a));
-
-/** The index of the first committed configuration after all that let this node vote, or 0 if there is none. */
-function removalOf(id, views) {
-  const last = Math.max(...views.map(({ lastVoting }) => lastVoting[id] ?? 0));
-  return committedIn(views).findIndex(({ name }, at) => at >= last && name.includes("members")) + 1;
-}
-
-function allows({ to, name }, views, { first: { voters: founders }, lists }) {
+function allows({ to, name }, views, { lists, staysHasty }) {
   const [kind, first, second] = name.split(",")[0].split(" ");
   const viewOf = (id) => views.find((view) => view.id === id);
   switch (kind) {
+    case "askPeer":
+      return !viewOf(first).isOld && viewOf(first).log.length === 0;
     case "assign":
       return second === "none" || viewOf(first).isWitness === (second === "witness");
     case "setMembers": {
       const { voters, learners, witness } = lists[first];
       return [...voters, ...learners].every((id) => viewOf(id).isWitness === (id === witness));
     }
-    case "empty": {
-      // Founders that start with their list may begin a second group, unless most of them have kept their folders.
-      const kept = founders.filter((id) => id !== to && viewOf(id).disks.length === 1);
-      const mayList = founders.includes(to) && 2 * kept.length > founders.length;
-      return removalOf(to, views) > 0 && (first !== "founder" || mayList);
-    }
-    case "endPatience": {
-      // A voter that has known the earlier folder answers within three election timeouts.
-      const { disks, answered } = viewOf(to);
-      return disks
-        .slice(0, -1)
-        .every(({ mark }) => answered.some((id) => viewOf(id).knownMarks.includes(mark)));
-    }
+    case "empty":
+      return first !== "hasty" || (staysHasty === true && isOutvoted(to, views));
     default:
       return true;
   }
+}
+
+/**
+ * The limit of `needsAllFounders: false`: an emptied founder counts wherever its voter has no mark. So all other nodes must have
+ * stored a committed mark for it, and it must not be able to begin the group alone.
+ */
+function isOutvoted(id, views) {
+  const { histories, led } = pastOf(views);
+  const isMarked = ({ membersIndex, commitIndex, disk, configuration }) =>
+    membersIndex > 0 &&
+    membersIndex <= Math.min(commitIndex, disk.log.length) &&
+    disk.log.length === commitIndex &&
+    quorumsOf({ configuration }).every(({ voters }) => voters.every(({ mark }) => mark !== undefined));
+  const isFirst = ({ log }) => log.length === 1;
+  return (
+    histories.size === 1 &&
+    views.every((view) => view.id === id || isMarked(view)) &&
+    !mayElect(led.find(isFirst).quorums, (voter) => voter.id === id)
+  );
 }
 
 /** The walks of a protocol with `createCore`, `codec` and `termStep`. */
@@ -135,7 +178,13 @@ export function memberWalks(name, protocol, ownSituations = []) {
       "leader is elected in a joint configuration",
       ...["snapshot replaces a log", "witness installs a snapshot"],
       ...["weights", "a commit quorum", "a witness"].map((quorum) => `leader commits with ${quorum}`),
-      ...["emptied node returns as a voter", "emptied node returns as a witness", "emptied node leads"],
+      ...["emptied", "restored"].flatMap((which) =>
+        ["returns as a voter", "returns as a witness", "leads"].map((what) => `${which} node ${what}`),
+      ),
+      ...["record begins the group", "rival charters have leaders", "leader lists an original"],
+      ...["adopted history commits", "copy adopts itself", "lost group begins again"],
+      ...["folder of another history stops", "votes return without help", "adoption ends a wait"],
+      "several learners are promoted",
       ...["whole list of members is accepted", "leader holds a lease", "candidate meets a promise"],
       ...ownSituations,
     ],

@@ -1,11 +1,8 @@
 // Quorums as the papers define them. The checks do not use the product's functions, so that they notice a bug there.
 
-/** Each set of voters that must agree, how many of them commit an entry, and the index of their configuration. */
-export function quorumsOf({
-  index,
-  configuration: { voters, outgoing, commitQuorum, outgoingCommitQuorum },
-}) {
-  const quorum = (members, size) => ({ index, voters: members, size: size || majorityOf(members) });
+/** Each set of voters that must agree, and how many of them commit an entry. */
+export function quorumsOf({ configuration: { voters, outgoing, commitQuorum, outgoingCommitQuorum } }) {
+  const quorum = (members, size) => ({ voters: members, size: size || majorityOf(members) });
   return [
     quorum(voters, commitQuorum),
     ...(outgoing.length > 0 ? [quorum(outgoing, outgoingCommitQuorum)] : []),
@@ -14,7 +11,11 @@ export function quorumsOf({
 
 const majorityOf = (voters) => Math.floor(voters.length / 2) + 1;
 
-/** Whether the voters for which `agrees(id, index of the configuration)` holds can commit an entry, or confirm a leader. */
+/** Whether a voter of a configuration is this folder. A voter without a mark is any original folder of its id. */
+export const lists = (voter, { id, mark, isOriginal }) =>
+  voter.id === id && (voter.mark === undefined ? isOriginal : voter.mark === mark);
+
+/** Whether the voters for which `agrees(voter)` holds can commit an entry, or confirm a leader. */
 export const mayCommit = (quorums, agrees) => quorums.every((one) => areEnough(one, agrees, one.size));
 
 /** Whether these voters can elect a leader. They must be a majority, and meet every commit quorum. */
@@ -24,8 +25,8 @@ export const mayElect = (quorums, agrees) =>
   );
 
 /** With weights, a quorum has more than half of the weight in more than half of the sets that have any. */
-function areEnough({ voters, index }, agrees, size) {
-  const agreeing = voters.filter(({ id }) => agrees(id, index));
+function areEnough({ voters }, agrees, size) {
+  const agreeing = voters.filter(agrees);
   if (voters[0]?.set === undefined) return agreeing.length >= size;
   const weightIn = (set, some) =>
     some.reduce((sum, one) => sum + (one.set === set ? (one.weight ?? 0) : 0), 0);
@@ -33,11 +34,13 @@ function areEnough({ voters, index }, agrees, size) {
   return 2 * sets.filter((set) => 2 * weightIn(set, agreeing) > weightIn(set, voters)).length > sets.length;
 }
 
-/** Whether each election quorum of one configuration meets all quorums of the other. Tries every split of the nodes. */
-export function quorumsMeet(one, other, nodes) {
-  for (let split = 0; split < 2 ** nodes.length; split++) {
-    const isLeft = (id) => ((split >> nodes.indexOf(id)) & 1) === 1;
-    const isRight = (id) => !isLeft(id);
+/** Whether each election quorum of one configuration meets all quorums of the other. Tries every split of the folders. */
+export function quorumsMeet(one, other) {
+  const nameOf = ({ id, mark }) => `${id} ${mark}`;
+  const folders = [...new Set([...one, ...other].flatMap(({ voters }) => voters.map(nameOf)))];
+  for (let split = 0; split < 2 ** folders.length; split++) {
+    const isLeft = (voter) => ((split >> folders.indexOf(nameOf(voter))) & 1) === 1;
+    const isRight = (voter) => !isLeft(voter);
     if (mayElect(one, isLeft) && (mayElect(other, isRight) || mayCommit(other, isRight))) return false;
     if (mayCommit(one, isLeft) && mayElect(other, isRight)) return false;
   }

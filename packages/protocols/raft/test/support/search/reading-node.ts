@@ -1,18 +1,20 @@
 // The steps of the proofs for reads and leases. Each concerns one node and its own clock, so the walks need no common time.
 import { demand } from "@coterie/test-support/search/search";
 import { freshAt, leaseIndex } from "../../../src/core/reads/local-reads.ts";
-import { CheckedNode } from "./checked-node.ts";
+import { FoundingNode } from "./founding-node.ts";
 import { campaigning, electionTimeoutMs } from "./member-node.ts";
-import { mayCommit, mayElect, quorumsOf } from "./quorums.ts";
+import { lists, mayCommit, mayElect, quorumsOf } from "./quorums.ts";
 
 /** The length of a lease, with the default of `clockDriftMax`. */
 const leaseMs = 0.9 * electionTimeoutMs;
 
+const senderOf = (id, { mark, isOriginal = mark === undefined }) => ({ id, mark, isOriginal });
+
 /** What a leader may conclude from the messages of its term. */
 class Leadership {
-  /** When each round began, and the latest round that each member has answered. */
+  /** When each round began, and the latest round that each folder has answered. */
   beganAt = [Number.NEGATIVE_INFINITY];
-  answered = {};
+  answered = new Map();
   /** The latest round that a quorum has answered, and the latest that took no lease. */
   confirmed = 0;
   waived = 0;
@@ -22,15 +24,18 @@ class Leadership {
   /** The reads whose sender formed a quorum with this leader when they arrived. */
   pairReads = [];
 
-  constructor({ term, log }) {
+  constructor({ term, log }, own) {
+    this.own = own;
     this.term = term;
     this.firstIndex = log.lastIndex;
   }
 
-  update({ id, now, reads: { round }, members }) {
+  update({ now, reads: { round }, members }) {
     while (this.beganAt.length <= round) this.beganAt.push(now);
     const quorums = quorumsOf(members);
-    const isConfirmed = (one) => mayCommit(quorums, (voter) => voter === id || this.answered[voter] >= one);
+    const folders = [this.own, ...this.answered.values()];
+    const isConfirmed = (one) =>
+      mayCommit(quorums, (voter) => folders.some((folder) => lists(voter, folder) && !(folder.round < one)));
     while (this.confirmed < round && isConfirmed(this.confirmed + 1)) this.confirmed++;
   }
 
@@ -81,23 +86,25 @@ class Following {
 }
 
 /** A member of the walks that checks its reads, its lease, and its promises to the leases of others. */
-export class ReadingNode extends CheckedNode {
+export class ReadingNode extends FoundingNode {
   /** For the latest term that this node has led. */
   leadership = undefined;
   /** For the latest term in which it has heard a leader. */
   followed = new Following(0);
   /** The responses to this process's reads. */
   responses = [];
+  /** For each read's ticket: how many entries each history had committed when it began. */
+  readFloors = {};
 
-  empty(kind, removal) {
-    this.followed = new Following(0);
-    this.leadership = undefined;
-    super.empty(kind, removal);
+  forgetFolder() {
+    super.forgetFolder();
+    Object.assign(this, { followed: new Following(0), leadership: undefined });
   }
 
   restart() {
     const { now } = this;
     this.responses = [];
+    this.readFloors = {};
     super.restart();
     if (this.keepsPromises) this.now = now;
   }
@@ -114,12 +121,13 @@ export class ReadingNode extends CheckedNode {
   receive(from, message) {
     const { term, body: { $case, value } = {} } = message;
     const { s } = this.core;
+    if (this.ignores(message)) return super.receive(from, message);
     if (s.options.leaseReads && campaigning.has($case)) {
       const freeAt = Math.max(s.leaderContact + electionTimeoutMs, s.loyalUntil);
       this.now = Math.max(this.now, this.keepsPromises ? this.followed.until - 1 : freeAt);
       this.reach("candidate meets a promise", this.followed.binds(this.now));
     }
-    if ($case === "readResponse") this.responses.push({ from, ...value });
+    if ($case === "readResponse") this.responses.push({ sender: senderOf(from, message), ...value });
     if (this.leads && term === s.term) this.noteAsLeader(from, message);
     // A leader that hands over has given up its lease.
     const transferTerm = $case === "timeoutNow" ? term : value?.transfer && message.transferTerm;
@@ -131,16 +139,24 @@ export class ReadingNode extends CheckedNode {
     super.receive(from, message);
   }
 
-  noteAsLeader(from, { newborn, body: { $case, value } }) {
+  noteAsLeader(from, message) {
     const { leadership, core } = this;
+    const [{ $case, value }, sender] = [message.body, senderOf(from, message)];
     if ($case === "readRequest") leadership.arrives(`read ${from} ${value.ticket}`, core.s);
     // The leader makes its offer now, but the members may change while the offer waits for a write.
-    const isPair = (voter) => voter === this.id || voter === from;
+    const isPair = (voter) => lists(voter, leadership.own) || lists(voter, sender);
     if ($case === "readRequest" && mayCommit(quorumsOf(core.s.members), isPair))
       leadership.pairReads.push(`read ${from} ${value.ticket}`);
     if (value.stamp) leadership.arrives(`stamp ${from} ${value.stamp}`, core.s);
-    if (!newborn && ($case === "heartbeatResponse" || $case === "appendResponse"))
-      leadership.answered[from] = Math.max(value.round, leadership.answered[from] ?? 0);
+    if ($case === "heartbeatResponse" || $case === "appendResponse") {
+      const name = `${from} ${sender.mark}`;
+      const round = Math.max(value.round, leadership.answered.get(name)?.round ?? 0);
+      leadership.answered.set(name, {
+        ...leadership.answered.get(name),
+        ...(round === value.round && sender),
+        round,
+      });
+    }
     leadership.update(core.s);
   }
 
@@ -153,8 +169,9 @@ export class ReadingNode extends CheckedNode {
     this.core.leaseIndex(this.now);
   }
 
-  read(committed) {
-    super.read(committed);
+  read(floors) {
+    super.read();
+    this.readFloors[this.ticket] = Object.fromEntries(floors.split("+").map((one) => one.split(":")));
     if (this.leads) this.leadership.arrives(`read ${this.id} ${this.ticket}`, this.core.s);
   }
 
@@ -166,11 +183,13 @@ export class ReadingNode extends CheckedNode {
   /** A read needs a leader's response, the logs of an election quorum, or this node's own leadership. */
   checkRead({ ticket, index }) {
     const { id, core, responses } = this;
+    demand(!(index < this.readFloors[ticket][this.history()]), "a read misses a committed entry");
+    demand(index > 0, "a member serves a read before its group has begun");
     if (responses.some((one) => !one.surveyed && one.ticket === ticket && one.index <= index)) return;
     const hasNoMore = (voter) =>
-      voter === id
+      lists(voter, this.disk())
         ? core.s.log.lastIndex <= index
-        : responses.some((one) => one.from === voter && one.ticket >= ticket && one.index <= index);
+        : responses.some((one) => lists(voter, one.sender) && one.ticket >= ticket && one.index <= index);
     if (core.s.role !== "leader" && mayElect(quorumsOf(core.s.members), hasNoMore)) return;
     demand(this.leadership !== undefined, "a member serves a read that no quorum has confirmed");
     if (this.leads) this.leadership.update(core.s);
@@ -196,7 +215,8 @@ export class ReadingNode extends CheckedNode {
 
   observe() {
     const { s } = this.core;
-    if (s.role === "leader" && !this.leads) this.leadership = new Leadership(s);
+    if (s.role === "leader" && !this.leads)
+      this.leadership = new Leadership(s, { id: this.id, mark: this.mark, isOriginal: this.isOriginal });
     if (this.leads) this.leadership.update(s);
     super.observe();
     if (!s.options.leaseReads || !this.followed.binds(this.now)) return;

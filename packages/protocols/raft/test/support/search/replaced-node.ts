@@ -1,218 +1,248 @@
-import { bootstrap } from "@coterie/log-engine";
-import { FirstEntry, firstEntryHeadBytes, weightOf } from "@coterie/log-engine/internal";
+import { bootstrap, EntryKind } from "@coterie/log-engine";
+import { FirstEntry, firstEntryHeadBytes } from "@coterie/log-engine/internal";
 import { demand } from "@coterie/test-support/search/search";
+import { HardState } from "../../../src/leader.ts";
 import { CalledNode } from "./called-node.ts";
+import { parseSurroundings } from "./histories.ts";
+import { markOf } from "./member-node.ts";
+import { endOf, isAhead } from "./names.ts";
 
-/** The messages that may name a term or an index that their sender has not stored. */
-const unstored = {
-  // Pre-votes bind no member, and name the term that would follow.
-  voteRequest: ({ preVote }) => preVote,
-  // A rejection promises nothing.
-  voteResponse: ({ preVote, granted }) => preVote || !granted,
-};
-/** The messages that may name entries that their sender has not stored, but only in a stored term. */
-const unstoredEntries = {
-  // A rejection promises nothing.
-  appendResponse: ({ rejected }) => rejected,
-  // A repeated answer may name entries that the winner has sent since. A longer log only asks more of a candidate.
-  promise: () => true,
-  // An index that is too high only delays a read.
-  readResponse: () => true,
-  // A leader sends entries while it writes them, and the others may commit them without it.
-  appendRequest: () => true,
-  heartbeat: () => true,
-  // A candidate asks for the next entries while it writes the borrowed ones.
-  borrow: () => true,
-};
+/** How many writes ago a copy was taken. */
+const ages = [0, 1, 2, 3, 5, 8, 13, 21, 34, 55];
+const foldersMax = 90;
 
-/** A member of the walks. It has the options of a deployed member, and may return with an emptied folder in any role. */
+/** A member with the options of a deployed one. At any time, its folder may be emptied, replaced by a copy, or adopted. */
 export class ReplacedNode extends CalledNode {
-  /** How the folder was first started: `founder`, `joiner` or `witness`. */
-  kind = this.setup.first.voters.includes(this.id) ? "founder" : "joiner";
-  earlierStarts = 0;
-  /** History: the earlier folders, the index of the last one's removal, and the marks that this folder has ever known. */
-  folders = [];
-  from = 0;
-  knownMarks = [];
-  /** For each node: the index of the latest configuration here in which it has voted. */
-  lastVoting = {};
-  /** For each read's ticket: the number of entries that were committed when it began. */
-  readFloors = {};
+  /** What the folder's first start has stored about the node's role, and its option `needsAllFounders`. */
+  start = this.firstStart();
+  /** As in `Host`. */
+  epoch = 0;
+  restoredAt = 0;
+  /** How the folder was made: `first`, `empty`, `copy` or `adopted`. */
+  kind = "first";
+  /** Whether the node still runs a release without marks. */
+  isOld = this.setup.isOld === true;
+  isOriginal = this.isOld || (this.start.isFounder && this.start.isHasty);
+  /** The peers that have not agreed to the core's question. */
+  awaitedPeers = undefined;
+  /** Why the process has stopped. */
+  stop = undefined;
+  /** The content of this node's folders, after each write. */
+  copies = [];
+  /** History: what this folder has found around it, and the least that its log has held until it joined an adoption. */
+  around = undefined;
+  adoptedEnd = { index: 0, term: 0 };
+
+  firstStart() {
+    const { first, hasty = "" } = this.setup;
+    const { id } = this;
+    return {
+      isFounder: first.voters.includes(id),
+      isWitness: first.witness === id,
+      isHasty: hasty.includes(id),
+    };
+  }
 
   firstConfiguration() {
-    const first = this.kind === "founder" ? this.setup.first : { voters: [] };
-    return bootstrap(this.id, { group: "log", ...first }, 7).configuration;
+    const first = this.start.isFounder ? this.setup.first : { voters: [] };
+    return bootstrap(this.id, { group: "log", ...first }).configuration;
   }
 
   ownOptions() {
-    const { id, kind, setup } = this;
+    const { id, setup, start, epoch, restoredAt, kind } = this;
     // Members get a large first state by a snapshot, and a small one in the first entry.
     const state = new Uint8Array(setup.hasLargeState ? 0 : firstEntryHeadBytes);
-    const firstEntry = FirstEntry.encode({ groupId: this.mark(), state }).finish();
+    const isNew = epoch === 1 && restoredAt === 0;
+    const record = isNew && kind === "first" && setup.records?.[id];
     return {
-      epoch: this.starts - this.earlierStarts,
-      isWitness: kind === "witness" || (kind === "founder" && setup.first.witness === id),
-      founding: { firstEntry, listens: true },
+      ...{ epoch, restoredAt, isAdopted: kind === "adopted", isWitness: start.isWitness },
+      marksFolder: !this.isOld,
+      needsAllFounders: start.isHasty ? false : undefined,
+      founding: {
+        name: "log",
+        firstEntry: (groupId) => FirstEntry.encode({ groupId, state }).finish(),
+        // With `needsAllFounders: false`, the list of voters vouches that the group is new.
+        isListed: start.isFounder && !(start.isHasty && restoredAt > 0),
+        // The host has no mark for a group that it has destroyed.
+        mark: isNew && this.former.length % 3 !== 1 ? this.mark : undefined,
+        recorded: record ? new Map(Object.entries(record)) : undefined,
+      },
     };
-  }
-
-  mark() {
-    return this.id.charCodeAt(0) + 256 * this.folders.length;
-  }
-
-  ownRandom() {
-    const share = ((5 + 3 * this.folders.length) % 11) / 11;
-    return { uint32: () => this.mark(), between: (min, max) => min + Math.floor(share * (max - min)) };
   }
 
   restart() {
-    Object.assign(this, { proposal: undefined, ticket: undefined, readFloors: {}, forwardedReads: [] });
+    Object.assign(this, { proposal: undefined, ticket: undefined, forwardedReads: [] });
+    Object.assign(this, { awaitedPeers: undefined, stop: undefined, epoch: this.epoch + 1 });
     super.restart();
   }
 
-  /** Starts with an emptied folder, after the configuration at `removal` has taken this node's vote away. */
-  empty(kind, removal) {
-    this.folders = [...this.folders, { ...this.disk(), until: Number(removal) }];
-    Object.assign(this, { kind, from: Number(removal), earlierStarts: this.starts, knownMarks: [] });
-    Object.assign(this, { hardState: undefined, journal: [], snapshot: undefined });
+  store(written) {
+    super.store(written);
+    if (this.setup.copiesEachWrite) this.backUp();
+    const end = endOf(this.stored());
+    if (isAhead(this.adoptedEnd, end)) this.adoptedEnd = end;
+  }
+
+  backUp() {
+    this.copies = [...this.copies, this.content()];
+  }
+
+  content() {
+    const { hardState, journal, snapshot, start, epoch, isOld } = this;
+    return { hardState, journal: [...journal], snapshot, start, epoch, isOld };
+  }
+
+  /** Starts with another folder. */
+  replace(kind, { isOld, journal, ...content }, around, isConfirmed = true) {
+    this.former = [...this.former, { ...this.view(), former: [], toJSON: undefined }];
+    this.forgetFolder();
+    const restoredAt = kind === "empty" ? 0 : content.epoch + 1;
+    Object.assign(this, content, { journal: [...journal], kind, restoredAt, isOld: false });
+    if (isOld) this.addBirth(isConfirmed);
+    this.isOriginal = kind === "empty" && this.start.isFounder && this.start.isHasty;
+    this.around = around === undefined ? undefined : parseSurroundings(around);
+    this.adoptedEnd = endOf(this.stored());
     this.restart();
   }
 
-  /** Whether this folder is new, and still waits for the answers of all voters. */
-  isPatient() {
-    const { isConfirmed, patientUntil } = this.core.s.identity;
-    return !isConfirmed && this.now < patientUntil;
+  /** `role` is `founder`, `joiner`, `witness`, or `hasty` for a founder with `needsAllFounders: false`. */
+  empty(role, around) {
+    const isFounder = role === "founder" || role === "hasty";
+    const isWitness = role === "witness" || (isFounder && this.setup.first.witness === this.id);
+    const isHasty = role === "hasty" || (!isFounder && this.setup.staysHasty === true);
+    const start = { isFounder, isWitness, isHasty };
+    this.replace(
+      "empty",
+      { hardState: undefined, journal: [], snapshot: undefined, start, epoch: 0 },
+      around,
+    );
   }
 
-  endPatience() {
-    this.now = this.core.s.identity.patientUntil;
-    this.core.advance(this.now);
+  restore(age, around) {
+    this.replace("copy", this.copies.at(-1 - age), around);
   }
 
-  actions() {
-    const { role, members } = this.core.inspection;
-    let actions = super.actions().filter(({ kind }) => kind !== "leaveJoint" || members.isJoint);
-    const own = ["empty joiner", "empty witness", "empty founder"];
-    // The node refuses these calls with `WitnessError`.
-    if (this.core.s.options.isWitness)
-      actions = actions.filter(({ kind }) => kind !== "propose" && kind !== "read");
-    if (this.isPatient()) {
-      const mayWait = this.core.deadline < this.core.s.identity.patientUntil;
-      actions = actions.filter(({ kind }) =>
-        kind === "timeout" ? mayWait : !/campaign|hint|oversleep/.test(kind),
-      );
-      own.push("endPatience");
-    }
-    if (role === "leader" && !members.isJoint) {
-      for (const id of this.setup.nodes) {
-        const roles = members.all.includes(id)
-          ? ["none", members.isVoter(id) ? "learner" : "voter"]
-          : ["learner", "voter", "witness"];
-        own.push(...roles.map((next) => `assign ${id} ${next}`));
-      }
-      for (const id of members.learners)
-        own.push(...members.voters.map((old) => `assign ${id} voter ${old}`));
-      own.push(...this.setup.quorums.map((_, at) => `setQuorum ${at}`));
-      own.push(...this.setup.lists.map((_, at) => `setMembers ${at}`));
-    }
-    return [...actions, ...own.map((name) => ({ name, kind: name.split(" ")[0] }))];
+  adopt(around) {
+    this.replace("adopted", this.content(), around);
   }
 
-  /** Gives a node a role, and removes `leaving` in the same change. */
-  assign(id, role, leaving) {
-    const { configuration, weights } = this.core.inspection.members;
-    const others = (members) => members.filter((member) => member.id !== id && member.id !== leaving);
-    const [voters, learners] = [others(configuration.voters), others(configuration.learners)];
-    const member = {
-      id,
-      address: "",
-      priority: this.setup.first.priorities?.[id],
-      witness: role === "witness",
-    };
-    if (role === "learner") learners.push(member);
-    else if (role !== "none") voters.push({ ...member, ...(weights && { set: 0, weight: 1 }) });
-    this.core.changeMembers({ voters, learners, explicitLeave: this.setup.explicitLeave }, this.now);
+  /** Starts the release with marks. An `unconfirmed` folder has got its entries after its predecessor was lost. */
+  upgrade(standing, around) {
+    if (standing === "unconfirmed") return this.replace("empty", this.content(), around, false);
+    this.isOld = false;
+    this.addBirth(true);
+    this.restart();
   }
 
-  setQuorum(at) {
-    const { weights, commitQuorum = 0 } = this.setup.quorums[at];
-    const { voters, learners } = this.core.inspection.members.configuration;
-    const weighted = voters.map(({ set, weight, ...voter }) => ({
-      ...voter,
-      ...weightOf(voter.id, weights),
-    }));
-    this.core.changeMembers({ voters: weighted, learners, commitQuorum }, this.now);
+  /** The search runs today's core without marks in place of the earlier release, and adds the record that that one had. */
+  addBirth(grown) {
+    const stored = HardState.decode(this.hardState?.record.value ?? new Uint8Array());
+    const value = HardState.encode({ ...stored, birth: { mark: markOf(this.id, 0), grown } }).finish();
+    this.hardState = { record: { $case: "state", value } };
   }
 
-  /** Replaces the voters, the learners and the quorum at once. */
-  setMembers(at) {
-    const { voters, learners, witness, weights, commitQuorum = 0 } = this.setup.lists[at];
-    const { explicitLeave, first } = this.setup;
-    const member = (id) => ({ id, address: "", priority: first.priorities[id], witness: id === witness });
-    const weighted = voters.map((id) => ({ ...member(id), ...weightOf(id, weights) }));
-    const wanted = { voters: weighted, learners: learners.map(member), commitQuorum, explicitLeave };
-    this.reach("whole list of members is accepted", this.core.changeMembers(wanted, this.now) > 0);
+  /** The releases refuse each other. */
+  ignores({ mark }) {
+    return this.stop !== undefined || (mark === undefined) !== this.isOld;
   }
 
-  read(committed) {
-    super.read();
-    this.readFloors[this.ticket] = Number(committed);
+  receive(from, message) {
+    if (!this.ignores(message)) super.receive(from, message);
+  }
+
+  sendSnapshot(effect) {
+    super.sendSnapshot(effect);
+    if (!this.isOld) this.sent.at(-1).message.mark = this.mark;
   }
 
   perform(effect) {
-    const { type, reason, stops, ticket, index } = effect;
-    demand(reason !== "diverged" && !stops, "a member stops because it disagrees with another");
-    if (type === "read-ready") demand(index >= this.readFloors[ticket], "a read misses a committed entry");
-    this.reach("witness installs a snapshot", type === "restore" && this.core.s.options.isWitness);
+    const { type, what, stops, voters } = effect;
+    if (stops || what === "diverged") this.stop = what ?? "it disagrees with another";
+    demand(what !== "went-back", "a folder that has lost nothing gives up its vote");
+    if (type === "ask-peers") this.awaitedPeers = [...this.setup.nodes].filter((id) => !voters.includes(id));
+    this.reach("copy adopts itself", what === "adopted-itself");
+    this.reach("witness installs a snapshot", type === "restore" && this.start.isWitness);
     super.perform(effect);
   }
 
-  sending({ term, body: { $case, value } }) {
-    if (unstored[$case]?.(value)) return;
-    const { term: storedTerm, log } = this.disk();
-    const isStored = term <= Math.max(storedTerm, Number.parseInt(log.at(-1) ?? "0", 10));
-    demand(isStored, `${$case} names a term that its sender has not stored`);
-    if (unstoredEntries[$case]?.(value)) return;
-    // While the message has waited for its write, a snapshot may have replaced a longer log.
-    const indexMax = Math.max(log.length, this.journaled().length);
-    for (const [name, index] of Object.entries(value))
-      demand(
-        !(/index$/i.test(name) && index > indexMax),
-        `${$case} names an entry that its sender has not stored`,
+  /** A peer finds that it does not have the group. The answer may arrive much later. */
+  askPeer(id) {
+    this.awaitedPeers = this.awaitedPeers.filter((peer) => peer !== id);
+  }
+
+  peersAgree() {
+    this.awaitedPeers = undefined;
+    this.core.peersAgreed(this.now);
+  }
+
+  actions() {
+    const { start, awaitedPeers, setup } = this;
+    const own = this.isOld ? ["upgrade confirmed", "upgrade unconfirmed"] : [];
+    if (this.former.length < foldersMax) {
+      const roles = [
+        "joiner",
+        "witness",
+        ...(setup.first.voters.includes(this.id) ? ["founder", "hasty"] : []),
+      ];
+      own.push("adopt", ...roles.map((role) => `empty ${role}`));
+      const known = new Set(
+        [...ages, this.copies.length - 1].filter((age) => this.copies[age] !== undefined),
       );
+      own.push(...[...known].map((age) => `restore ${age}`));
+    }
+    const actions = own.map((name) => ({ name, kind: name.split(" ")[0] }));
+    if (this.stop !== undefined) return [...actions, { name: "restart", kind: "crash" }];
+    if (awaitedPeers?.length === 0) actions.push({ name: "peersAgree" });
+    for (const id of awaitedPeers ?? []) actions.push({ name: `askPeer ${id}` });
+    // The node refuses a witness's calls with `WitnessError`.
+    const isRefused = ({ kind }) => start.isWitness && (kind === "propose" || kind === "read");
+    return [...super.actions().filter((action) => !isRefused(action)), ...actions];
   }
 
   observe() {
     super.observe();
-    const { members, identity, role, options } = this.core.s;
-    for (const id of [...members.voters, ...members.outgoing])
-      this.lastVoting[id] = Math.max(members.index, this.lastVoting[id] ?? 0);
-    for (const mark of identity.met.values()) if (!this.knownMarks.includes(mark)) this.knownMarks.push(mark);
-    const hasReturned = this.folders.length > 0 && identity.isConfirmed && members.isVoter(this.id);
-    this.reach(`emptied node returns as a ${options.isWitness ? "witness" : "voter"}`, hasReturned);
-    if (role !== "leader") return;
-    this.reach("emptied node leads", hasReturned);
-    if (this.core.s.commit < Math.max(members.index, this.core.s.termStart)) return;
-    this.reach("leader commits with weights", members.weights !== undefined);
-    this.reach("leader commits with a commit quorum", members.commitQuorum !== undefined);
-    this.reach("leader commits with a witness", members.witness !== null);
+    const { s } = this.core;
+    demand(this.isOld || s.folder.mark === this.mark, "a folder does not have a mark of its own");
+    this.noteAdoption();
+    const { isUnconfirmed, members } = this.core.inspection;
+    const hasReturned = this.kind !== "first" && !isUnconfirmed && members.markOf(this.id) === this.mark;
+    const which = { empty: "emptied", copy: "restored", adopted: "adopted" }[this.kind];
+    this.reach(`${which} node returns as a ${this.start.isWitness ? "witness" : "voter"}`, hasReturned);
+    this.reach(`${which} node leads`, hasReturned && s.role === "leader");
+    this.reach("record begins the group", s.role === "leader" && s.charter?.isPromised === false);
+    this.reach(
+      "leader lists an original",
+      this.isOriginal && members.markOf(this.id) === this.mark && s.commit > 0,
+    );
   }
 
-  disk() {
-    return { ...super.disk(), from: this.from, mark: this.core.s.identity.mark };
+  /** An adoption's configuration is the only entry that a member appends without being the leader. */
+  noteAdoption() {
+    const { charter: held, log, members } = this.core.s;
+    const { adoption, groupId: history } = held?.charter ?? {};
+    if (adoption?.by !== this.id || log.last.term !== adoption.term || members.index !== log.lastIndex)
+      return;
+    if (members.markOf(this.id) !== this.mark || this.began.some((one) => one.history === history)) return;
+    demand(this.entry(log.lastIndex).kind === EntryKind.CONFIGURATION, "an adoption lists no folders");
+    const names = this.log();
+    const { voters, outgoing } = members.configuration;
+    const [entry, inherited] = [names.at(-1), endOf(names.slice(0, -1))];
+    const isAdopted = this.kind === "adopted";
+    const all = [...voters, ...outgoing.filter(({ id }) => !members.voters.includes(id))];
+    this.began = [
+      ...this.began,
+      { history, parent: adoption.parent, voters: all, entry, inherited, isAdopted },
+    ];
   }
 
   view() {
-    const { members, identity } = this.core.s;
-    const view = super.view();
-    const answered = [...identity.asked].filter(([id, { answer }]) => answer && members.isVoter(id));
+    const { kind, around, adoptedEnd, stop, isOld, start } = this;
+    const { members, isUnconfirmed } = this.core.inspection;
     return {
-      ...view,
-      disks: [...this.folders, ...view.disks],
+      ...super.view(),
+      ...{ kind, around, adoptedEnd, stop, isOld, start, isUnconfirmed },
       voters: members.voters.join(""),
-      lastVoting: { ...this.lastVoting },
-      knownMarks: [...this.knownMarks],
-      answered: answered.map(([id]) => id),
+      awaitsAdoption: kind === "adopted" && this.core.s.folder.isAdopted,
     };
   }
 }
