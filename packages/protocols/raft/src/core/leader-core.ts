@@ -10,7 +10,13 @@ import type {
   SnapshotOrigin,
   StoredEffect,
 } from "@coterie/log-engine";
-import type { Heartbeat, HeartbeatResponse, RollCall, TimeoutNow } from "../gen/leader.ts";
+import {
+  type Heartbeat,
+  type HeartbeatResponse,
+  type RollCall,
+  Standing,
+  type TimeoutNow,
+} from "../gen/leader.ts";
 import { takeContinuation } from "../legacy/continuation.ts";
 import {
   campaignSoon,
@@ -119,6 +125,10 @@ export abstract class LeaderCore<
   protected abstract elect(): void;
   /** Called when the leader asks this node to take over. */
   protected abstract takeOver(from: NodeId): void;
+  /** Whether an answer in an election would make this candidate take over the sender's entries. */
+  protected wouldLend(_body: Body): boolean {
+    return false;
+  }
   /** Called when the term and the vote may be durable. */
   protected hardStateStored(): void {}
 
@@ -220,11 +230,17 @@ export abstract class LeaderCore<
   #refuse(from: NodeId, message: LeaderMessage<Body>, body: Body, there: string | undefined): void {
     const { s } = this;
     const { firstMembers: here } = s.members.configuration;
-    const { asks, lastIndex = 0 } = (body.$case === "rollCall" ? body.value : {}) as Partial<RollCall>;
+    const { asks, standing } = (body.$case === "rollCall" ? body.value : {}) as Partial<RollCall>;
     const no = this.refused(body);
     const kind = no !== undefined || asks === false ? "refusal" : isLeaders(body) ? "leader" : "other";
     const { introduction } = message;
-    const verdict = judgeDisagreement(s, { from, kind, there, isInUse: lastIndex > 0, introduction });
+    const verdict = judgeDisagreement(s, {
+      from,
+      kind,
+      there,
+      isInUse: standing === Standing.IN_USE,
+      introduction,
+    });
     if (kind === "refusal") s.disagreeing.set(from, s.now);
     // Only a probe tells the other side that it belongs to this group too.
     if (s.progress.get(from)?.state === "replicate") s.progress.get(from)!.becomeProbe();
@@ -242,8 +258,8 @@ export abstract class LeaderCore<
     wakeOnMessage(s, from, message);
     if (this.isDisruptive(from, term, withoutLateTransfer(s, body, message.transferTerm))) return;
     // A candidate must not take over entries that were appended under another charter.
-    const isOtherLog =
-      groupId !== undefined && (s.log.lastIndex === 0 || groupId !== (logIdOf(s) ?? groupId));
+    const differs = groupId !== undefined && groupId !== (logIdOf(s) ?? groupId) && this.wouldLend(body);
+    const isOtherLog = differs || (groupId !== undefined && s.log.lastIndex === 0);
     const no = isOtherLog ? this.refused(body) : undefined;
     if (no !== undefined) return this.handleMessage(from, s.term, no);
     if (term >= s.term) takeContinuation(s, message);

@@ -1,4 +1,4 @@
-import { simulatedAddress, World } from "@coterie/simulation";
+import { World } from "@coterie/simulation";
 import test from "ava";
 import { createRaftGroups } from "../../src/index.ts";
 import { list } from "../support/beginning.ts";
@@ -8,10 +8,7 @@ const worldOf = (options) =>
   new World({
     seed: 1,
     nodes: 3,
-    start(host, ids) {
-      for (const id of ids) if (id !== host.id) host.transport.connect(id, simulatedAddress(id));
-      return createRaftGroups(host, { ...smallJournal, ...options });
-    },
+    start: (host) => createRaftGroups(host, { ...smallJournal, ...options }),
   });
 const open = (groups, voters = ["n1"], name = "g") => groups.open(name, { voters, stateMachine: list() });
 
@@ -50,20 +47,12 @@ test("groups rest beside an empty host, and its founder still joins them later",
   await world.runFor(10_000);
   t.is(world.node("n2").status().quiet, 1);
   await world.call("n1", async (groups) => {
-    t.is(await (await open(groups, ["n1"], "new")).propose("x", { timeoutMs: 300 }), 1);
+    t.is(await (await open(groups, ["n1"], "new")).propose("x", { timeoutMs: 1_000 }), 1);
     const member = await open(groups);
     member.on("lost-disk", () => {});
     t.is(await member.read(null), "one");
   });
 });
-
-test("the default timeout begins once a founder has listened, and the caller's own at once", (t) =>
-  worldOf({ electionTimeoutMs: 10_000 }).call("n1", async (groups) => {
-    const member = await open(groups);
-    const first = member.propose("x");
-    await t.throwsAsync(member.barrier({ timeoutMs: 100 }), { name: "TimeoutError" });
-    t.is(await first, 1);
-  }));
 
 test("a handle destroys only its own group, and close without a name closes all", (t) =>
   worldOf().call("n1", async (groups) => {

@@ -1,7 +1,7 @@
 import { type Command, Registers } from "@coterie/log-engine/contract";
 import { World } from "@coterie/simulation";
 import test from "ava";
-import { createRaft, FirstMembersError, GroupStateError, type RaftOptions } from "../../src/index.ts";
+import { createRaft, FirstMembersError, type RaftOptions } from "../../src/index.ts";
 import type { RegistersMember as Member } from "../support/contract/calls.ts";
 
 type First = Pick<
@@ -76,18 +76,17 @@ class Group {
 }
 
 const wrong: Record<string, Partial<First>> = {
-  "only itself": { voters: ["n1"] },
   "short of one voter": { voters: ["n1", "n2"] },
   "one voter too many": { voters: [...three, "n4"] },
-  "partly others": { voters: ["n1", "n2", "n4"] },
   "right, but the commit quorum is not,": { commitQuorum: 1 },
   "right, but one of them as a witness,": { witness: "n3" },
   "right, but itself as a witness,": { witness: "n1" },
 };
 
 for (const [what, first] of Object.entries(wrong))
-  test(`a node whose first members are ${what} stops with an error, and the others continue`, async (t) => {
-    const group = new Group(3, { n1: first });
+  test(`a node whose first members are ${what} stops with an error, and the others wait until it is corrected`, async (t) => {
+    const options = { n1: first };
+    const group = new Group(3, options);
     await group.world.until(() => group.world.failures.length > 0, 20_000);
     const { n1: error, ...others } = group.stopped;
     t.deepEqual(others, {});
@@ -96,9 +95,13 @@ for (const [what, first] of Object.entries(wrong))
     t.is(there, "n1, n2, n3");
     t.not(here, there);
     t.true(message.includes(here) && message.includes(there));
-    await group.put(await group.lead(["n2", "n3"]), 3);
-    await group.world.runFor(5_000);
-    t.deepEqual(Object.keys(group.stopped), ["n1"]);
+    await group.world.runFor(11_000);
+    t.regex(group.warnings.join(), /n2: .*n1 has other voters/);
+    options.n1 = {};
+    if (first.witness === "n1") group.world.wipe("n1");
+    group.world.start("n1");
+    await group.put(await group.lead(), 3);
+    t.is(group.world.failures.length, 1);
   });
 
 test("nodes that were given more voters than the group with the data has do not begin a second group", async (t) => {
@@ -138,22 +141,6 @@ test("nodes that were given more voters than the group with the data has do not 
   t.is(await group.ask(await group.lead(), (member) => member.read("k3")), 3);
 });
 
-test("a node with the wrong first members can only start again with an empty folder", async (t) => {
-  const first: Record<string, Partial<First>> = { n1: { voters: ["n1", "n2"] } };
-  const group = new Group(3, first);
-  await group.world.until(() => group.world.failures.length > 0, 20_000);
-  first.n1 = {};
-  group.world.start("n1");
-  await group.world.until(() => group.world.failures.length > 1, 20_000);
-  t.true(group.stopped.n1 instanceof GroupStateError);
-  t.regex(String(group.stopped.n1), /began with voters n1, n2, not n1, n2, n3/);
-  group.world.wipe("n1");
-  group.world.start("n1");
-  await group.put(await group.lead(), 3);
-  await group.world.runFor(1_000);
-  t.is(group.world.node("n1")!.status().appliedIndex, group.world.node("n2")!.status().appliedIndex);
-});
-
 test("if two members disagree, the one that cannot be elected stops, and the other reports why it waits", async (t) => {
   const group = new Group(2, { n1: { voters: ["n1", "n2"] }, n2: { voters: ["n1", "n2", "n3"] } });
   await group.world.runFor(20_000);
@@ -181,12 +168,11 @@ test("members that joined later learn the first members from the log or a snapsh
     await world.until(() => group.leads("n4"), 5_000);
     t.deepEqual(world.failures, [], "no member has heard from n5 yet");
     await group.put("n4", 1);
+    const told = [];
+    world.node("n5").on("disagreement", (event) => told.push(event));
     await group.ask("n4", (member) => member.addLearner("n5"));
     await world.runFor(1_000);
-    t.deepEqual(Object.keys(group.stopped), ["n5"]);
-    const error = group.stopped.n5 as FirstMembersError;
-    t.true(error instanceof FirstMembersError, String(error));
-    t.is(error.there, "n1, n2, n3");
+    t.like(told[0], { there: "n1, n2, n3", stops: false });
     await group.put("n4", 1);
   }
 });

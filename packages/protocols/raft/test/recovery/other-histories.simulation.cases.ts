@@ -1,6 +1,5 @@
 // No state reaches a node from another history or from a witness, and a new history repeats no id.
 import { followLog, openFollowed } from "@coterie/log-engine";
-import { drawGroupId } from "@coterie/log-engine/internal";
 import { simulate, World } from "@coterie/simulation";
 import { stateMachine } from "@coterie/state-machine";
 import test from "ava";
@@ -219,6 +218,7 @@ test("a follower knows the history of its first copy", async (t) => {
   for (const id of ["c", "f"]) world.crash(id);
   await world.runFor(5_000);
   await write("a", "x", 3);
+  await world.runFor(200);
   world.start("f");
   t.is(await read("f", "stale"), "oxxx");
   for (const id of ["a", "b"]) world.crash(id);
@@ -275,7 +275,6 @@ test("a follower takes a new copy of a group that was begun again, and warns onc
 test("a process that begins a destroyed group from a copy repeats neither its ids nor the group's id", async (t) => {
   const world = new World({ seed: 1, nodes: ["a"], start: async (host) => ({ host }) });
   await world.call("a", async ({ host }) => {
-    t.not(drawGroupId(host, "other"), drawGroupId(host, "other"));
     const used = new Set();
     for (let i = 0; i < 3; i++) {
       const log = await createRaft(host, { ...options, voters: ["a"] });

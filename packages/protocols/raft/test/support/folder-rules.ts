@@ -246,6 +246,26 @@ export function testFolderRules(name, Core) {
     },
   );
 
+  scene("copies from an earlier history do not stop the only current folder", (t) => {
+    const cores = group().put("a", "1");
+    const backups = ["a", "b"].map((id) => [id, cores.backup(id)]);
+    cores.adopt(...abc).run(5_000);
+    for (const [id, backup] of backups) cores.restore(id, backup);
+    const told = cores.run(10_000).effects("c", "disagreement");
+    t.deepEqual([told.length > 0, told.some(({ stops }) => stops)], [true, false]);
+  });
+
+  scene("with needsAllFounders: false, adoption frees copies that have voted but have no entries", (t) => {
+    const cores = coresOf(abc, { needsAllFounders: false });
+    cores.filter = (e) => (e.to === "a" && cores.get("a").is.role === "candidate" ? undefined : e);
+    t.true(cores.start().get("b").is.term > 0);
+    cores.filter = (e) => e;
+    cores.drop();
+    for (const id of abc) cores.restore(id, cores.backup(id));
+    t.is(cores.run(5_000).leader, undefined);
+    t.truthy(cores.adopt(...abc).run(5_000).leader);
+  });
+
   scene("a new history does not take the id of a lost one, whose heartbeat comes late", (t) => {
     const cores = group().put("a", "1");
     const { historyId } = cores.get("a").is;

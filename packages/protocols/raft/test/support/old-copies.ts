@@ -1,5 +1,5 @@
-// A folder from before the group grew harms no healthy majority.
-import { simulatedAddress, World } from "@coterie/simulation";
+// Emptied folders and old copies harm no group, although each start passes the same voters.
+import { World } from "@coterie/simulation";
 import { stateMachine } from "@coterie/state-machine";
 import test from "ava";
 import { smallJournal } from "./small-journal.ts";
@@ -21,7 +21,6 @@ class Scene {
       seed: 1,
       nodes: [...ids],
       start: async (host) => {
-        for (const id of ids) if (id !== host.id) host.transport.connect(id, simulatedAddress(id));
         const node = await start(host, this.founders.includes(host.id) ? [...founders] : []);
         node.on?.("failed", ({ error }) => this.failures.push({ node: host.id, error }));
         node.on?.("lost-disk", () => {});
@@ -67,17 +66,18 @@ class Scene {
 
   async move(ids) {
     this.stop(ids);
-    for (const id of ids) this.world.restore(id, this.world.backUp(id));
+    for (const id of ids) this.world.adopt(id);
     await this.start(ids);
     await this.write(ids[0], 0);
   }
 
-  get leader() {
-    return this.world.ids.find((id) => this.world.node(id)?.status().role === "leader");
+  /** Expects that a call waits, and returns what its error says. */
+  async refusal(t, id) {
+    return (await t.throwsAsync(this.read(id), { name: "TimeoutError" })).message;
   }
 
-  termOf(id) {
-    return this.world.node(id).status().term;
+  get leader() {
+    return this.world.ids.find((id) => this.world.node(id)?.status().role === "leader");
   }
 
   get stopped() {
@@ -103,12 +103,11 @@ export function testOldCopies(name, create, createGroups) {
     });
 
   /** Backs up the founders, lets the group grow, and restores them. The group's total is then 5. */
-  async function restored({ ids = "abc", founders = "a", learners = "", moves = 0 } = {}) {
+  async function restored({ ids = "abc", founders = "a", learners = "" } = {}) {
     const scene = sceneOf(ids, founders);
     const later = ids.slice(founders.length);
     await scene.add("addLearner", learners);
     const restore = await scene.backUp(founders);
-    for (let i = 0; i < moves; i++) await scene.move(founders);
     await scene.add("addVoter", later);
     scene.stop(founders);
     await scene.world.runFor(3_000);
@@ -120,9 +119,7 @@ export function testOldCopies(name, create, createGroups) {
   const copies = {
     "a sole voter": {},
     "a sole voter with learners": { learners: "bc" },
-    "a sole voter that was later moved": { learners: "bc", moves: 3 },
     "two voters of five": { ids: "abcde", founders: "ab", learners: "cd" },
-    "two voters of five that were later moved": { ids: "abcde", founders: "ab", moves: 3 },
   };
   for (const [what, copy] of Object.entries(copies)) {
     const { founders = "a" } = copy;
@@ -139,252 +136,134 @@ export function testOldCopies(name, create, createGroups) {
       }
     });
 
-    test(`${name}: later voters ignore the old copy of ${what} that has gone on alone, and it stops${mark}`, async (t) => {
+    test(`${name}: the old copy of ${what} waits while the later voters are down${mark}`, async (t) => {
       const { scene, later } = await restored(copy);
-      const term = scene.termOf(later[0]);
       scene.stop(later);
       await scene.start(founders);
-      t.is(await scene.write("a", 100), 100);
-      const skippedTo = scene.termOf("a");
-      t.is(skippedTo < term, copy.moves > 0, "only earlier moves make the others' term higher");
-      for (let starts = 0; starts < 2; starts++) {
-        scene.stop(founders + later);
-        await scene.start(founders, 3_000);
-        await scene.start(later, 6_000);
-        t.is(await scene.read(later[0]), 5);
-        t.true(scene.termOf(later[0]) - term < Math.abs(skippedTo - term) / 2, "they take no term from it");
-      }
-      t.deepEqual(
-        scene.stopped,
-        [...founders].map((id) => `${id}: DivergedError`),
-      );
-      t.regex(scene.failures[0].error.message, /later voters must be emptied/);
-      scene.stop(founders);
-      const repair = scene.world.partition([...founders], [...later]);
-      await scene.start(founders);
-      await scene.world.call("a", (member) => member.campaign());
-      scene.world.at(scene.world.now + 2_500, repair);
-      await t.throwsAsync(scene.write("a"), { name: "StoppedError" }, "a restart acknowledges nothing");
-      scene.stop(founders + later);
-      await scene.start(founders);
-      t.is(await scene.read("a"), 100, "it has kept its folder");
+      t.regex(await scene.refusal(t, "a"), /is (new or )?a copy.*adoptFolder/);
+      await scene.start(later);
+      t.is(await scene.write("a"), 6);
     });
   }
 
-  test(`${name}: a learner that follows an old copy passes its term to no voter`, async (t) => {
-    const scene = sceneOf("abcd");
-    await scene.add("addLearner", "d");
-    const restore = await scene.backUp("a");
-    scene.stop("d");
-    await scene.add("addVoter", "bc");
-    await scene.write("b");
+  test(`${name}: an old copy that is adopted by mistake stops, and changes nothing on the later voters`, async (t) => {
+    const { scene } = await restored({ learners: "bc" });
     scene.stop("bc");
-    restore();
-    await scene.start("ad");
-    t.is(await scene.write("d", 100), 100);
-    const skippedTo = scene.termOf("d");
-    scene.stop("a");
-    await scene.start("bc", 5_000);
-    t.is(await scene.read("b"), 1);
-    t.true(scene.termOf("b") < skippedTo);
-    t.deepEqual(scene.stopped, ["d: DivergedError"]);
-  });
-
-  test(`${name}: an old copy and a voter that has missed the growth overwrite no later voter`, async (t) => {
-    const scene = sceneOf("abcde", "ab");
-    await scene.write("a", 0);
-    // Both already have a continuation, which the later voters share.
-    await scene.move("ab");
-    await scene.add("addLearner", "cde");
-    const restore = await scene.backUp("a");
-    await scene.write("a", 0);
-    await scene.world.call(
-      "b",
-      (member) => member.status().role === "leader" && member.transferLeadership("a"),
-    );
-    await scene.write("a", 0);
-    scene.stop("b");
-    for (const voters of ["abc", "abcd", "abcde"])
-      await scene.world.call("a", (member) =>
-        member.changeMembers({ voters: [...voters], learners: [..."abcde".slice(voters.length)] }),
-      );
-    await scene.write("c");
-    scene.stop("cde");
-    restore();
-    await scene.start("ab");
+    await scene.move("a");
     t.is(await scene.write("a", 100), 100);
-    await scene.start("cde", 6_000);
-    t.is(await scene.read("c"), 1);
-    t.deepEqual(scene.stopped, ["a: DivergedError", "b: DivergedError"]);
+    await scene.start("bc", 6_000);
+    t.deepEqual([await scene.read("b"), scene.stopped], [5, ["a: FirstMembersError"]]);
   });
 
-  test(`${name}: an old copy that starts first overwrites no later copies, which go on once it is emptied`, async (t) => {
-    const { scene } = await restored({ learners: "bc" });
-    (await scene.backUp("bc"))();
-    await scene.start("a", 10_000);
-    await scene.start("bc", 10_000);
-    t.regex(scene.world.warnings.map(({ text }) => text).join(), /b ignores a in group "sum"/);
-    scene.stop("a");
-    scene.world.wipe("a");
-    scene.founders = "";
-    await scene.start("a");
-    t.is(await scene.read("b"), 5);
-  });
-
-  test(`${name}: going back on purpose needs only the later voters emptied`, async (t) => {
+  test(`${name}: going back on purpose needs the copy adopted, and the later voters emptied`, async (t) => {
     const { scene } = await restored({ learners: "bc" });
     scene.stop("bc");
-    scene.world.wipe("b");
-    await scene.start("ab");
-    await scene.add("addVoter", "b");
-    await scene.start("c", 5_000);
-    t.regex(scene.world.warnings.map(({ text }) => text).join(), /c ignores [ab] in group "sum"/);
-    scene.stop("c");
-    scene.world.wipe("c");
-    await scene.start("c");
-    await scene.add("addVoter", "c");
-    scene.stop("a");
-    await scene.world.runFor(3_000);
-    t.is(await scene.write("c", 100), 100);
-    t.deepEqual(scene.stopped, []);
-  });
-
-  test(`${name}: an old copy waits for the later voters that a learner reports, until they are emptied`, async (t) => {
-    const scene = sceneOf("abcd");
-    await scene.add("addLearner", "d");
-    const restore = await scene.backUp("a");
-    await scene.add("addVoter", "bc");
-    scene.stop("bc");
-    restore();
-    await scene.start("a", 10_000);
-    t.true(scene.world.node("a").status().isRestoring);
-    t.regex(scene.world.warnings.map(({ text }) => text).join(), /Start b, c: .* as reported by d/);
     for (const id of "bc") scene.world.wipe(id);
+    await scene.move("a");
     await scene.start("bc");
-    t.is(await scene.write("a"), 1);
-  });
-
-  test(`${name}: all restored voters go on although a learner knows a later voter that is lost`, async (t) => {
-    const scene = sceneOf("abcde", "abc");
-    await scene.add("addLearner", "d");
-    const restore = await scene.backUp("abc");
-    await scene.add("addVoter", "e");
-    scene.stop("e");
-    restore();
-    await scene.start("abc");
-    t.is(await scene.write("a"), 1);
-  });
-
-  test(`${name}: an old copy waits for the later voters if one of them refuses its folder`, async (t) => {
-    const scene = sceneOf("abc");
-    await scene.add("addLearner", "bc");
-    const restore = await scene.backUp("a");
-    await scene.add("addVoter", "bc");
-    await scene.add("removeVoter", "a");
-    await scene.world.call("a", (member) => member.destroy());
-    scene.founders = "";
-    scene.stop("a");
-    await scene.start("a", 3_000);
-    await scene.world.call("b", (member) => member.addVoter("a"));
-    await scene.world.runFor(1_000);
-    scene.stop("c");
-    restore();
-    await scene.start("a", 10_000);
-    t.like(scene.world.node("a").status(), { isRestoring: true, lostDiskSeenBy: ["b"] });
-  });
-
-  test(`${name}: an intact voter that has reported for a move, and then missed a growth, follows the new leader`, async (t) => {
-    const scene = sceneOf("abcdef", "abc");
-    await scene.write("a", 0);
-    await scene.move("abc");
-    await scene.add("addVoter", "d");
-    (await scene.backUp("ab"))();
-    // a and b wait for the silent peers after c has reported.
-    await scene.start("ab", 2_500);
-    const isRestoring = () => [..."ab"].some((id) => scene.world.node(id).status().isRestoring);
-    // Otherwise, the first to go on would tell the other that the rest can elect a leader.
-    const repair = scene.world.partition(["a"], ["b"], ["c"]);
-    scene.stop("c");
-    await scene.world.runFor(1_500);
-    repair();
-    t.true(await scene.world.until(() => !isRestoring(), 10_000));
-    await scene.add("addVoter", "e");
-    await scene.world.call(scene.leader, (member) => member.transferLeadership("e"));
-    await scene.start("c", 3_000);
-    t.is(await scene.write("c"), 1);
-  });
-
-  test(`${name}: a moved sole voter goes on, and takes back voters that it had removed before or after`, async (t) => {
-    const scene = sceneOf("abc");
-    await scene.add("addVoter", "b");
-    await scene.add("removeVoter", "b");
-    await scene.move("a");
-    await scene.add("addVoter", "c");
-    await scene.add("removeVoter", "c");
     await scene.add("addVoter", "bc");
     scene.stop("a");
-    await scene.world.runFor(3_000);
-    t.is(await scene.write("b"), 1);
-    t.deepEqual(scene.stopped, []);
+    t.deepEqual([await scene.write("c", 100), scene.stopped], [100, []]);
   });
 
-  test(`${name}: a voter that gets past a replacement through a snapshot confirms a copy of the new folder`, async (t) => {
-    const scene = sceneOf("abcde", "abcde");
-    const { world } = scene;
-    await scene.write("a");
-    await world.runFor(1_000);
-    scene.stop("bc");
-    world.wipe("b");
-    await scene.start("b", 3_000);
-    await world.call("a", (member) => member.addVoter("b", undefined, { timeoutMs: 20_000 }));
-    for (let i = 0; i < 20; i++) await scene.write("a");
-    const before = world.node("a").status().snapshotIndex;
-    await scene.start("c", 3_000);
-    t.true(world.node("c").status().snapshotIndex >= before);
-    scene.stop("b");
-    await world.runFor(3_000);
-    await world.call(scene.leader, (member) => member.transferLeadership("c"));
-    await scene.move("b");
-    await world.runFor(2_000);
-    t.like(world.node("b").status(), { leader: "c", isRestoring: undefined });
-  });
-
-  test(`${name}: a moved sole voter does not wait once all its peers have answered`, async (t) => {
+  test(`${name}: a copy of a sole voter goes on once its peers have answered, and warns`, async (t) => {
     const scene = sceneOf("ab");
-    await scene.add("addLearner", "b");
-    const began = scene.world.now;
-    await scene.move("a");
-    t.true(scene.world.now - began < 2_000);
+    await scene.write("a", 7);
+    (await scene.backUp("a"))();
+    scene.stop("b");
+    await scene.start("a");
+    t.regex(await scene.refusal(t, "a"), /no answer from b.*adoptFolder/);
+    await scene.start("b");
+    t.is(await scene.read("a"), 7);
+    t.regex(scene.world.warnings.at(-1).text, /is a copy.*goes on/);
   });
 
-  test(`${name}: restored groups listen once for all, and one that opens late still finds its later voters`, async (t) => {
+  test(`${name}: two emptied voters begin no second group, and adoption keeps what the third has`, async (t) => {
+    const scene = sceneOf("abc", "abc");
+    await scene.write("a", 20);
+    scene.stop("abc");
+    for (const id of "bc") scene.world.wipe(id);
+    await scene.start("bc", 20_000);
+    t.regex(await scene.refusal(t, "b"), /no answer from a/);
+    await scene.start("a");
+    t.regex(await scene.refusal(t, "b"), /folder of b, c is new or a copy.*adoptFolder/);
+    await scene.move("abc");
+    t.is(await scene.read("c"), 20);
+  });
+
+  test(`${name}: an emptied founder waits for the nodes that it has added, and then gets its vote back`, async (t) => {
+    const scene = sceneOf("abc");
+    await scene.add("addVoter", "bc");
+    await scene.write("b", 20);
+    scene.stop("abc");
+    scene.world.wipe("a");
+    await scene.start("a");
+    t.regex(await scene.refusal(t, "a"), /no answer from b, c/);
+    await scene.start("b");
+    t.regex(await scene.refusal(t, "a"), /b has this group|is new or a copy/);
+    await scene.start("c", 5_000);
+    scene.stop("b");
+    t.is(await scene.write("a"), 21);
+  });
+
+  test(`${name}: folders that are replaced one at a time, each as soon as it is ready, lose nothing`, async (t) => {
+    const scene = sceneOf("abc", "abc");
+    for (const [round, id] of [..."abcabc"].entries()) {
+      t.is(await scene.write(id), round + 1);
+      scene.stop(id);
+      scene.world.wipe(id);
+      await scene.start(id);
+      await scene.read(id);
+      t.true(await scene.world.until(() => !scene.world.node(id).status().lostDiskSeenBy, 5_000));
+    }
+  });
+
+  test(`${name}: a founder that is killed before its first entry may start again without voters`, async (t) => {
+    const scene = sceneOf("abc", "abc");
+    await scene.world.runFor(Number(name === "Zab" ? 5 : 500));
+    scene.stop("c");
+    scene.founders = "";
+    await scene.start("c");
+    t.deepEqual([await scene.write("c"), scene.stopped], [1, []]);
+  });
+
+  test(`${name}: a stray node cannot add the members of a group, and stops none of them`, async (t) => {
+    const scene = new Scene("abcd", "abc", (host, voters) =>
+      create(host, {
+        ...smallJournal,
+        group: "sum",
+        stateMachine: sum(),
+        voters: host.id === "d" ? ["d"] : voters,
+      }),
+    );
+    await scene.write("a");
+    for (const [on, id] of ["da", "db", "ad"]) {
+      const call = scene.world.call(on, (member) => member.addVoter(id));
+      t.like(await t.throwsAsync(call, { message: /another group/ }), { detail: "other-group" });
+    }
+    t.deepEqual([await scene.write("a"), scene.stopped], [2, []]);
+  });
+
+  test(`${name}: a host with many groups founds later ones with a host down, but not a name that is used again`, async (t) => {
     const scene = new Scene("abc", "", (host) => createGroups(host, smallJournal));
     const { world } = scene;
-    const open = (id, group, voters = []) =>
-      world.call(id, (groups) => groups.open(group, { voters, stateMachine: sum() }));
-    const alone = ["one", "two", "three"];
-    for (const group of [...alone, "grown"]) {
-      const member = await open("a", group, ["a"]);
-      await world.call("a", () => member.propose(1));
-    }
-    const restore = await scene.backUp("a");
-    const founder = await open("a", "grown");
-    for (const id of "bc") {
-      await open(id, "grown");
-      await world.call("a", () => founder.addVoter(id));
-    }
-    await world.call("a", () => founder.propose(1));
-    restore();
-    await scene.start("a");
-    const began = world.now;
-    const read = async (group) => {
-      const member = await open("a", group);
-      return world.call("a", () => member.read(null));
+    const write = async (ids, group) => {
+      const members = [];
+      for (const id of ids)
+        members.push(
+          await world.call(id, (all) => all.open(group, { voters: [..."abc"], stateMachine: sum() })),
+        );
+      return () => world.call(ids[0], () => members[0].propose(1));
     };
-    for (const group of alone) t.is(await read(group), 1);
-    t.true(world.now - began < 5_000);
-    await world.runFor(20_000);
-    t.is(await read("grown"), 2);
-    t.deepEqual(scene.stopped, []);
+    t.is(await (await write("abc", "first"))(), 1);
+    for (const id of "abc") await world.call(id, (all) => all.destroy("first"));
+    scene.stop("c");
+    t.is(await (await write("ab", "second"))(), 1);
+    const again = await write("ab", "first");
+    await t.throwsAsync(again, { message: /no answer from c/ });
+    t.regex(world.warnings.map(({ text }) => text).join(), /Group "first" has no leader.*no answer from c/);
+    await scene.start("c");
+    await write("c", "first");
+    t.is(await again(), 1);
   });
 }

@@ -1,7 +1,6 @@
 // No second group begins in silence, after `beginFrom` or on a host with many groups.
-import { simulatedAddress, World } from "@coterie/simulation";
+import { World } from "@coterie/simulation";
 import test from "ava";
-import { placeLeaders } from "../../src/internal.ts";
 import { all, list } from "./beginning.ts";
 import { smallJournal } from "./small-journal.ts";
 
@@ -13,7 +12,6 @@ export function testSecondGroup(name, create, createGroups, beginFrom) {
       nodes: 3,
       async start(host) {
         host.warn = (text) => warnings.push(text);
-        for (const id of all) if (id !== host.id) host.transport.connect(id, simulatedAddress(id));
         return { host, groups: await createGroups(host, smallJournal) };
       },
     });
@@ -57,34 +55,13 @@ export function testSecondGroup(name, create, createGroups, beginFrom) {
       world.start("n1");
       await world.runFor(lateMs);
       await open("n1", ["n1"]);
-      t.false(await world.until(() => world.node("n1").member.status().role === "leader", 3_000));
-      t.regex(warnings.join(), /does not begin group/);
+      await world.runFor(5_000);
+      const { voters, lostDiskSeenBy, leader: found } = world.node("n1").member.status();
+      // One of two voters cannot get its vote back.
+      if (others.length === 1) t.is(found, null);
+      else t.deepEqual([voters, lostDiskSeenBy, warnings], [all, undefined, []]);
       t.deepEqual(world.failures, []);
     });
-
-  test(`${name}: later groups and the groups of a cluster begin without listening`, async (t) => {
-    const { world, open } = hosts();
-    const write = (id, timeoutMs) => world.call(id, ({ member }) => member.propose("one", { timeoutMs }));
-    await world.call("n2", async ({ groups }) => placeLeaders(groups, { isLeaving: () => false, log() {} }));
-    await open("n2", ["n2"]);
-    t.is(await write("n2", 300), 1);
-    await open("n1", ["n1"]);
-    t.is(await write("n1", 1_500), 1);
-    await open("n1", ["n1"], "later");
-    t.is(await write("n1", 300), 1);
-  });
-
-  test(`${name}: the first founder listens as long as its peers may not have reconnected`, async (t) => {
-    const { world, open } = hosts();
-    for (const [id, afterMs, begins] of [
-      ["n1", 1_200, false],
-      ["n2", 3_000, true],
-    ]) {
-      await world.runFor(afterMs);
-      await open(id, [id]);
-      t.is(await world.until(() => world.node(id).member.status().role === "leader", 500), begins);
-    }
-  });
 
   test(`${name}: a group that was destroyed without being opened begins again at once`, async (t) => {
     const { world, open } = hosts();

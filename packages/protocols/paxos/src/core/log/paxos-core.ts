@@ -12,6 +12,7 @@ import * as errors from "../../errors.ts";
 import { onPoll, onPolled, poll } from "./election.ts";
 import {
   borrow,
+  isFurther,
   lend,
   onBorrow,
   onLend,
@@ -114,6 +115,12 @@ export class PaxosCore extends LeaderCore<Body, never> {
     if (body.$case === "polled") return { $case: "polled", value: { free: false } };
     if (body.$case !== "promise") return undefined;
     return { $case: "promise", value: { granted: false, lastIndex: 0, lastTerm: 0 } };
+  }
+
+  protected override wouldLend({ $case, value }: Body): boolean {
+    return (
+      $case === "promise" && isFurther({ index: value.lastIndex, term: value.lastTerm }, this.#s.log.last)
+    );
   }
 
   override fetched(effect: FetchEffect, entries: Entry[], now: number): void {

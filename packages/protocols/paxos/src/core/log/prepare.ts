@@ -90,7 +90,7 @@ function considerPromises(s: State): void {
   if (s.lender !== null) borrow(s, s.log.last);
 }
 
-function isFurther(one: Extent, other: Extent): boolean {
+export function isFurther(one: Extent, other: Extent): boolean {
   return one.term === other.term ? one.index > other.index : one.term > other.term;
 }
 

@@ -32,7 +32,7 @@ export function startFounding(s: ReplicationState, isNew: boolean, hasNewMark: b
     beginFromCopy(s);
   else if (log.lastIndex === 0 && members.isVoter(s.id)) {
     const recorded = folder.mark === options.founding?.mark ? options.founding.recorded : undefined;
-    if (options.needsAllFounders === false) beginWithMajority(s);
+    if (options.needsAllFounders === false) beginWithMajority(s, hasNewMark);
     else if (recorded !== undefined && s.charter === undefined)
       holdCharter(s, { charter: draftCharter(s, (id) => recorded.get(id)), isPromised: false, isOpen: true });
     if (s.charter?.isPromised === false)
@@ -55,10 +55,10 @@ function beginFromCopy(s: ReplicationState): void {
 }
 
 /** The caller vouches that the group is new. The first configuration then has no marks, and the first leader lists them. */
-function beginWithMajority(s: ReplicationState): void {
+function beginWithMajority(s: ReplicationState, hasNewMark: boolean): void {
   const charter = s.charter?.charter ?? (isOnlyVoter(s) ? draftCharter(s, () => s.folder.mark) : undefined);
   if (charter !== undefined) holdCharter(s, { charter, isPromised: true, isOpen: true });
-  else if (s.term === 0 && !s.folder.isCopy && s.options.founding?.isListed !== false)
+  else if ((s.term === 0 || hasNewMark) && !s.folder.isCopy && s.options.founding?.isListed !== false)
     changeFolder(s, { isOriginal: true });
 }
 

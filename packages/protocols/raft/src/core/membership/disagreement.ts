@@ -35,7 +35,7 @@ export interface Disagreement {
   readonly kind: "refusal" | "leader" | "other";
   /** The sender's list of first members, if the message has it. */
   readonly there: string | undefined;
-  /** Whether the sender's group has entries. */
+  /** Whether the sender has a vote in a group that has begun. */
   readonly isInUse: boolean;
   readonly introduction: Introduction | undefined;
 }
@@ -49,7 +49,7 @@ export interface Verdict {
 
 /**
  * A stranger must not stop a healthy group. So a leader stops only a member that belongs to its own group too, and that has no
- * other leader. A member that is refused continues as long as the other voters can elect it. But a founder stops if one of its voters
+ * other leader. A member that is refused for its founders continues as long as the other voters can elect it. But a founder stops if one of its voters
  * has a group with other founders, because its options are wrong.
  */
 export function judgeDisagreement(
@@ -64,7 +64,9 @@ export function judgeDisagreement(
     const { toVoter = false, added = false } = introduction ?? {};
     return { ...founders, stops: isAlone && (toVoter || (added && !members.lists(id, s.folder))) };
   }
-  if (kind === "other" || leader !== null || !members.isVoter(from)) return { ...founders, stops: false };
+  // Voters with the same founders may be copies from an earlier history, which must give way themselves.
+  const isOfOptions = kind === "refusal" && founders.here !== founders.there;
+  if (!isOfOptions || leader !== null || !members.isVoter(from)) return { ...founders, stops: false };
   const refusals = new Map([...s.disagreeing.keys(), from].map((voter) => [voter, false]));
   return { ...founders, stops: tally(members, refusals) === "lost" || (isInUse && s.log.lastIndex === 0) };
 }

@@ -55,6 +55,12 @@ class Group {
     return this.ask(this.world.node(id)!.read(key, { timeoutMs: 5_000 }));
   }
 
+  adoptAll(): void {
+    for (const id of this.world.ids) if (this.world.isUp(id)) this.world.crash(id);
+    for (const id of this.world.ids) this.world.adopt(id);
+    for (const id of this.world.ids) this.world.start(id);
+  }
+
   /** The nodes other than these. */
   beside(...ids: readonly string[]): string[] {
     return this.world.ids.filter((id) => !ids.includes(id));
@@ -108,7 +114,7 @@ test("a restored member counts again as soon as a leader confirms it, and also a
   t.is(await group.get(restored, "k"), 1);
 });
 
-test("one of two members with a restored folder follows the other", async (t) => {
+test("one of two members with a restored folder waits until both are adopted", async (t) => {
   const group = new Group(2);
   const { world } = group;
   const leader = await group.lead();
@@ -118,7 +124,11 @@ test("one of two members with a restored folder follows the other", async (t) =>
   world.crash(restored);
   world.restore(restored, backup);
   world.start(restored);
-  await world.runFor(5_000);
+  await t.throwsAsync(
+    world.call(restored, (member) => member.barrier()),
+    { message: /adoptFolder/ },
+  );
+  group.adoptAll();
   t.true(await group.put(await group.lead(), "l"));
   t.is(await group.get(restored, "k"), 1);
   world.crash(leader);
@@ -127,21 +137,7 @@ test("one of two members with a restored folder follows the other", async (t) =>
   t.is(await group.get(await group.lead(), "l"), 1);
 });
 
-test("two of four with restored folders vote only for a candidate that has what they may have forgotten", async (t) => {
-  const group = new Group(4);
-  const { world } = group;
-  const leader = await group.lead();
-  const [one, other, late] = group.beside(leader) as [string, string, string];
-  const backups = [one, other].map((id) => [id, world.backUp(id)] as const);
-  world.crash(late);
-  await group.put(leader, "acknowledged");
-  for (const id of [leader, one, other]) world.crash(id);
-  for (const [id, backup] of backups) world.restore(id, backup);
-  for (const id of world.ids) world.start(id);
-  t.is(await group.get(await group.lead(), "acknowledged"), 1);
-});
-
-test("a group whose folders were all restored continues with the latest of them", async (t) => {
+test("a group whose folders were all restored and adopted continues with the latest of them", async (t) => {
   for (const nodes of [1, 3]) {
     const group = new Group(nodes);
     const { world } = group;
@@ -154,6 +150,7 @@ test("a group whose folders were all restored continues with the latest of them"
     for (const id of world.ids) world.crash(id);
     for (const id of world.ids) world.restore(id, backups.get(id)!);
     for (const id of world.ids) {
+      world.adopt(id);
       world.start(id);
       await world.runFor(700);
     }
@@ -198,8 +195,8 @@ async function revertedFollower() {
   const leader = await group.lead();
   await group.put(leader, "begin");
   const [reverted, other] = group.beside(leader) as [string, string];
-  const snapshot = world.backUp(reverted);
-  const revert = () => {
+  const first = world.backUp(reverted);
+  const revert = (snapshot = first) => {
     world.crash(reverted);
     world.restore(reverted, snapshot);
     world.start(reverted);
@@ -210,8 +207,9 @@ async function revertedFollower() {
 test("a follower whose disk has gone back says so, catches up and counts again, each time", async (t) => {
   const { group, world, leader, reverted, other, revert, said, healths } = await revertedFollower();
   for (const key of ["first", "second"]) {
+    const snapshot = world.backUp(reverted);
     await group.put(reverted, key);
-    revert();
+    revert(snapshot);
     await world.runFor(2_000);
     t.regex(said.splice(0).join("\n"), /has lost entries.*\n.*has caught up/);
     t.like(healths.get(reverted)!.metrics(), { problems: 0, damageFound: 1, repairs: 1 });

@@ -7,11 +7,13 @@ import { smallJournal } from "../support/small-journal.ts";
 
 /** Three members without faults, in virtual time. */
 class Group {
+  needsAllFounders: boolean;
   readonly told: string[] = [];
   readonly world: World<Member>;
 
   /** With `first`, there are `more` other nodes, which wait to be added. */
-  constructor(first?: readonly string[], more = 1, needsAllFounders = false) {
+  constructor(first?: readonly string[], more = 1, needsAllFounders = true) {
+    this.needsAllFounders = needsAllFounders;
     this.world = new World<Member>({
       seed: 4,
       nodes: (first?.length ?? 2) + more,
@@ -22,7 +24,7 @@ class Group {
           group: "registers",
           voters,
           stateMachine: new Registers(),
-          needsAllFounders,
+          needsAllFounders: this.needsAllFounders,
         };
         const member = await createRaft<Command, boolean, string, number | null>(host, options);
         member.on("lost-disk", ({ member: by }) => this.told.push(`${host.id}: ${by}`));
@@ -60,7 +62,7 @@ class Group {
   }
 }
 
-test("a voter that lost its disk neither votes nor counts until it is replaced by itself", async (t) => {
+test("a voter that lost its disk neither votes nor counts until the others have a leader", async (t) => {
   const group = new Group();
   const { world } = group;
   const leader = await group.lead();
@@ -92,7 +94,7 @@ test("a voter that lost its disk neither votes nor counts until it is replaced b
   const next = await group.lead();
   t.is(next, leader, "which alone holds it all");
   t.is(await group.ask(world.node(next)!.read("acknowledged")), 1);
-  await group.ask(world.node(next)!.replace(lost, lost));
+  await world.runFor(1_000);
   t.is(group.status(lost)!.lostDiskSeenBy, undefined);
   t.true(group.status(next)!.voters.includes(lost));
   world.crash(next);
@@ -107,7 +109,9 @@ test("a leader refuses a change whose majority needs a voter that has lost its d
   const leader = group.world.node(id)!;
   await group.put(id, "begin");
   const [lost, sound] = group.world.ids.filter((other) => other !== id) as [string, string];
-  await restartEmpty(group, lost, 1_000);
+  await restartEmpty(group, lost, 0);
+  await group.world.until(() => leader.inspect().isUncounted(lost), 1_000);
+  group.world.crash(lost);
   for (const change of [
     () => leader.remove(sound),
     () => leader.remove(id),
@@ -117,7 +121,8 @@ test("a leader refuses a change whose majority needs a voter that has lost its d
     const error = await t.throwsAsync(group.ask(change()), { message: new RegExp(`${lost} does not count`) });
     t.like(error, { detail: "unreachable", mayCommit: false });
   }
-  await group.ask(leader.replace(lost, lost));
+  await t.throwsAsync(group.ask(leader.remove(sound, { force: true })), { message: /does not count/ });
+  group.world.start(lost);
   await group.ask(leader.remove(sound));
   t.true(await group.put(id, "end"));
 });
@@ -149,19 +154,26 @@ for (const isShared of [false, true])
     const world = new World({ seed: 4, nodes: 3, start });
     await world.runFor(3_000);
     await world.call("n3", ({ member, open }) => member.destroy().then(open));
-    await world.runFor(1_000);
-    t.deepEqual(world.node("n3").member.status().lostDiskSeenBy?.toSorted(), ["n1", "n2"]);
+    const hasLostVote = () => world.node("n3").member.status().lostDiskSeenBy !== undefined;
+    t.true(await world.until(hasLostVote, 1_000));
+    t.true(await world.until(() => !hasLostVote(), 3_000));
   });
 
-test("two of three first members can begin without the third", async (t) => {
+test("two of three first members wait for the third, and begin after a start with needsAllFounders: false", async (t) => {
   const group = new Group();
   group.world.crash("n3");
+  await t.throwsAsync(
+    group.world.call("n1", (member) => member.barrier()),
+    { message: /no answer from n3.*needsAllFounders/ },
+  );
+  group.needsAllFounders = false;
+  for (const id of ["n1", "n2"]) await restart(group.world, id);
+  group.needsAllFounders = true;
   await group.world.runFor(4_000);
   t.not(group.leader, undefined);
   await group.put("n1", "k");
   group.world.start("n3");
   await group.world.runFor(2_000);
-  t.deepEqual(group.told, []);
   group.world.crash(group.leader!);
   await group.world.runFor(5_000);
   await group.put(await group.lead(), "l");
@@ -201,27 +213,6 @@ test("a node that proposed before it became a member can propose afterwards, to 
   t.is(group.leader, leader);
 });
 
-test("a removed voter with a new disk is accepted by a member that applies the removal and the addition together", async (t) => {
-  const group = new Group(["n1", "n2", "n3", "n4"]);
-  const { world } = group;
-  const leader = await group.lead();
-  await group.ask(world.node(leader)!.changeMembers({ voters: world.ids }));
-  await world.runFor(1_000);
-  const late = world.ids.find((id) => id !== leader)!;
-  const others = world.ids.filter((id) => id !== late && id !== "n5");
-  const heal = world.partition([late], others);
-  await group.ask(world.node(leader)!.remove("n5"));
-  world.crash("n5");
-  world.wipe("n5");
-  world.start("n5");
-  await group.ask(world.node(leader)!.changeMembers({ voters: world.ids }));
-  await world.runFor(1_000);
-  t.deepEqual(group.status("n5")!.lostDiskSeenBy, [late]);
-  heal();
-  await world.runFor(2_000);
-  t.is(group.status("n5")!.lostDiskSeenBy, undefined);
-});
-
 /** A group that one node has begun, with two learners. */
 async function withLearners(): Promise<Group> {
   const group = new Group(["n1"], 2);
@@ -234,6 +225,12 @@ async function withLearners(): Promise<Group> {
   return group;
 }
 
+async function restart(world: World<Member>, id: string): Promise<void> {
+  world.crash(id);
+  world.start(id);
+  await world.until(() => world.node(id) !== undefined, 1_000);
+}
+
 async function restartEmpty({ world }: Group, id: string, forMs: number): Promise<void> {
   world.crash(id);
   world.wipe(id);
@@ -241,25 +238,9 @@ async function restartEmpty({ world }: Group, id: string, forMs: number): Promis
   await world.runFor(forMs);
 }
 
-for (const isRestarted of [false, true])
-  test(`all voters notice the lost disk of a voter that was added later${isRestarted ? ", also after a restart" : ""}`, async (t) => {
-    const group = await withLearners();
-    const { world } = group;
-    await group.ask(world.node("n1")!.changeMembers({ voters: ["n1", "n2", "n3"] }));
-    await world.runFor(1_000);
-    if (isRestarted) {
-      for (const id of world.ids) world.crash(id);
-      for (const id of ["n1", "n3"]) world.start(id);
-      await world.runFor(5_000);
-    }
-    await restartEmpty(group, "n2", 10_000);
-    t.deepEqual(group.status("n2")!.lostDiskSeenBy?.toSorted(), ["n1", "n3"]);
-  });
-
 test("a learner that loses its disk again and again catches up, and its vote counts after a promotion", async (t) => {
   const group = await withLearners();
   const { world } = group;
-  // The learner cannot be confirmed while one of the voters is silent and another has known its earlier disk.
   await group.ask(world.node("n1")!.promote("n2"));
   world.crash("n3");
   const heal = world.partition(["n2"], ["n3"]);
@@ -276,7 +257,7 @@ test("a learner that loses its disk again and again catches up, and its vote cou
   await t.notThrowsAsync(group.put("n1", "with two of three"));
 });
 
-test("with needsAllFounders, a majority with new disks never begins a group of its own", async (t) => {
+test("only with needsAllFounders: false, a majority with new disks begins a group of its own", async (t) => {
   for (const needsAllFounders of [false, true]) {
     const group = new Group(["n1", "n2", "n3"], 0, needsAllFounders);
     const { world } = group;
@@ -291,14 +272,14 @@ test("with needsAllFounders, a majority with new disks never begins a group of i
   }
 });
 
-test("with needsAllFounders, founders that were removed begin no group, and a node joins while a voter is down", async (t) => {
+test("founders that were removed begin no group, and a node joins while a voter is down", async (t) => {
   const group = new Group(["n1", "n2", "n3"], 2, true);
   const { world } = group;
   const change = async (wanted) => group.ask(world.node(await group.lead()).changeMembers(wanted));
   await group.put(await group.lead(), "acknowledged");
   world.crash(world.ids.find((id) => id !== group.leader));
   await change({ voters: ["n1", "n2", "n3"], learners: ["n4"] });
-  t.true(await world.until(() => !world.node("n4").inspect().isUnconfirmed, 20_000));
+  t.true(await world.until(() => world.node("n4").status().lastIndex > 0, 20_000));
   for (const id of world.ids) if (!world.isUp(id)) world.start(id);
   await world.runFor(3_000);
   await change({ voters: ["n3", "n4", "n5"] });

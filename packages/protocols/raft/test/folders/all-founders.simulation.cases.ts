@@ -1,4 +1,4 @@
-// Founders that have all lost their disks look like a new group. Only the first election timeout lets the others reach them.
+// Founders that have all lost their disks look like a new group. Only their peers know better.
 import { hastenFirstElection } from "@coterie/log-engine";
 import { World } from "@coterie/simulation";
 import test from "ava";
@@ -9,7 +9,7 @@ const open = (host) =>
   createRaft(host, { group: "g", voters: founders.includes(host.id) ? founders : [], stateMachine: list() });
 const write = (world) => world.call("n2", (member) => member.propose("item"));
 
-test("wiped founders wait long enough to hear from the voters that they had added", async (t) => {
+test("wiped founders begin no group while the voters that they had added have it", async (t) => {
   const world = new World({ seed: 1, nodes: 5, start: open });
   await write(world);
   for (const id of ["n4", "n5"]) await world.call("n2", (member) => member.addVoter(id));
@@ -17,7 +17,7 @@ test("wiped founders wait long enough to hear from the voters that they had adde
   for (const id of founders) world.wipe(id);
   await world.runFor(3_000);
   for (const id of founders) world.start(id);
-  t.is(await write(world), 2);
+  await t.throwsAsync(write(world), { message: /is new or a copy|has this group/ });
 });
 
 test("founders that call hastenFirstElection do not wait", async (t) => {
