@@ -31,7 +31,7 @@ export function testFirstData(name, create, beginFrom) {
   /** n2 does not become the first leader. A row of 2,000 bytes does not fit into the first entry. */
   async function founded(machine, isLate) {
     const disks = {};
-    const options = { commandBytesMax: 1_024, priorities: { n1: 1 } };
+    const options = { commandBytesMax: 1_024, priorities: { n1: 1 }, needsAllFounders: !isLate };
     const g = scene(create, {
       voters: () => all,
       machine,

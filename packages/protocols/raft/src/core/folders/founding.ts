@@ -1,5 +1,5 @@
 import type { NodeId } from "@coterie/host";
-import { votersExcept } from "@coterie/log-engine";
+import { majority, votersExcept } from "@coterie/log-engine";
 import { type Charter, Standing } from "../../gen/leader.ts";
 import { campaignSoon } from "../election/election-timeout.ts";
 import { hasOtherFirstMembers, isOnlyVoter } from "../membership/first-members.ts";
@@ -31,7 +31,10 @@ export function startFounding(s: ReplicationState, isNew: boolean, hasNewMark: b
   if (isNew && log.lastIndex > 0 && members.index === 0 && isOnlyVoter(s) && !members.markOf(s.id))
     beginFromCopy(s);
   else if (log.lastIndex === 0 && members.isVoter(s.id)) {
-    const recorded = folder.mark === options.founding?.mark ? options.founding.recorded : undefined;
+    // An outdated record could elect a leader that can never commit, if that takes more than a majority.
+    const usesRecord = (members.commitQuorum ?? 0) <= majority(members.voters.length);
+    const recorded =
+      usesRecord && folder.mark === options.founding?.mark ? options.founding.recorded : undefined;
     if (options.needsAllFounders === false) beginWithMajority(s, hasNewMark);
     else if (recorded !== undefined && s.charter === undefined)
       holdCharter(s, { charter: draftCharter(s, (id) => recorded.get(id)), isPromised: false, isOpen: true });
