@@ -25,7 +25,7 @@ export const planted: readonly PlantedBug[] = [
     "promise-not-recovered",
     "forgets its promise in a restart",
     "../../raft/src/core/replication-state.ts",
-    { find: "vote: entered === term ? vote || null : null", replace: "vote: null" },
+    { find: "{ term, vote: vote || null }", replace: "{ term, vote: null }" },
     60,
     "paxos-elections",
   ),

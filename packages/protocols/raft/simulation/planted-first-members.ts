@@ -8,9 +8,8 @@ export const firstMembers: readonly PlantedBug[] = [
     "votes for candidates with other first members",
     "core/leader-core.ts",
     {
-      find: "if (!isFromAnotherGroup(s, message, there, isLeader)) return false;",
-      replace:
-        "if (/^(voteRequest|greeting)/.test(body.$case) || !isFromAnotherGroup(s, message, there, isLeader)) return false;",
+      find: ": isFromAnotherGroup(s, from, message, there, isLeader);",
+      replace: ": body.$case !== 'voteRequest' && isFromAnotherGroup(s, from, message, there, isLeader);",
     },
     20,
     "raft-first-members",
@@ -20,9 +19,8 @@ export const firstMembers: readonly PlantedBug[] = [
     "follows leaders with other first members",
     "core/leader-core.ts",
     {
-      find: "if (!isFromAnotherGroup(s, message, there, isLeader)) return false;",
-      replace:
-        'if (!body.$case.startsWith("vote") || !isFromAnotherGroup(s, message, there, isLeader)) return false;',
+      find: ": isFromAnotherGroup(s, from, message, there, isLeader);",
+      replace: ": !isLeader && isFromAnotherGroup(s, from, message, there, isLeader);",
     },
     20,
     "raft-first-members",

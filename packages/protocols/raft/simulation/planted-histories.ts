@@ -6,11 +6,11 @@ const suite = "raft-histories";
 /** Bugs that let a vote, a term, a snapshot or a lease outlive the folder or the history that it belongs to. */
 export const histories: readonly PlantedBug[] = [
   bug(
-    "votes-as-its-former-self",
-    "confirms a new folder under a configuration from before the removal of its id",
-    "core/lost-disks/greetings.ts",
-    { find: "return identity!.compared > 0 ? {", replace: "return false ? {" },
-    200,
+    "histories-merged",
+    "lets a copy from another history follow the group",
+    "core/membership/disagreement.ts",
+    { find: "hasOtherGroupId(s, groupId) || ", replace: "" },
+    60,
     suite,
   ),
   bug(
@@ -18,14 +18,6 @@ export const histories: readonly PlantedBug[] = [
     "lets a full member install a snapshot without a state",
     "core/snapshots/snapshot-transfer.ts",
     { find: "hasState === s.options.isWitness || ", replace: "" },
-    200,
-    suite,
-  ),
-  bug(
-    "restored-term-repeated",
-    "continues with the next term after all voters were restored",
-    "core/lost-disks/restored-folder.ts",
-    { find: "(mustSkipTerms || continues ? proposals", replace: "(false ? proposals" },
     200,
     suite,
   ),

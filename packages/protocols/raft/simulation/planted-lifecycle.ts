@@ -7,14 +7,6 @@ const engine = "../../../foundation/log-engine/src";
 /** Bugs that let a member take from its own program what it must take from the log. */
 export const lifecycle: readonly PlantedBug[] = [
   bug(
-    "histories-merged",
-    "lets a founder with a new disk join its old group with its own history",
-    "core/leader-core.ts",
-    { find: "if (!isFromAnotherGroup(s, message, there, isLeader)) return false;", replace: "return false;" },
-    60,
-    suite,
-  ),
-  bug(
     "first-state-ignored",
     "begins with its own initial state instead of the group's",
     `${engine}/journal/first-state.ts`,

@@ -1,13 +1,12 @@
 import type { PlantedBug } from "@coterie/simulation";
 import { bug } from "./bug.ts";
 import { firstMembers } from "./planted-first-members.ts";
+import { folders } from "./planted-folders.ts";
 import { groups } from "./planted-groups.ts";
 import { histories } from "./planted-histories.ts";
 import { lifecycle } from "./planted-lifecycle.ts";
-import { newDisk } from "./planted-new-disk.ts";
 import { onDisk } from "./planted-on-disk.ts";
 import { quorums } from "./planted-quorums.ts";
-import { restoredFolder } from "./planted-restored.ts";
 import { roles, rolesNotFoundYet } from "./planted-roles.ts";
 
 const votes: readonly PlantedBug[] = [
@@ -16,8 +15,8 @@ const votes: readonly PlantedBug[] = [
     "grants a vote to everyone who asks in a term",
     "core/election/election.ts",
     {
-      find: "const mayVote = s.vote === from ||",
-      replace: "const mayVote = true || s.vote === from ||",
+      find: "hasVotedFor(s, from) ||",
+      replace: "true ||",
     },
     20,
     "raft-elections",
@@ -27,8 +26,8 @@ const votes: readonly PlantedBug[] = [
     "does not persist term and vote",
     "core/member-state.ts",
     {
-      find: "    this.vote = vote;\n    this.persistence.stateChanged();",
-      replace: "    this.vote = vote;",
+      find: "this.askerMark : undefined;\n    this.persistence.stateChanged();",
+      replace: "this.askerMark : undefined;",
     },
     40,
     "raft-elections",
@@ -81,8 +80,8 @@ const replication: readonly PlantedBug[] = [
     "counts the leader's own entries before they are durable",
     "core/replication/replication.ts",
     {
-      find: "if (voter === s.id) return s.persistence.stable;",
-      replace: "if (voter === s.id) return s.log.lastIndex;",
+      find: "voter === s.id ? s.persistence.stable :",
+      replace: "voter === s.id ? s.log.lastIndex :",
     },
     20,
   ),
@@ -175,8 +174,8 @@ const reads: readonly PlantedBug[] = [
     "answers reads without confirming that it still leads",
     "core/reads/reads.ts",
     {
-      find: "return progress === undefined || progress.isUnconfirmed ? 0 : progress.round;",
-      replace: "return s.reads.round;",
+      find: "voter === s.id ? s.reads.round : (s.progress.get(voter)?.round ?? 0)",
+      replace: "s.reads.round",
     },
     150,
   ),
@@ -251,6 +250,14 @@ const snapshots: readonly PlantedBug[] = [
     "raft-members",
   ),
   bug(
+    "rival-log-kept",
+    "keeps a longer rival log after a crash between a received snapshot and its journal record",
+    "../../../foundation/log-engine/src/core/recovery.ts",
+    { find: "log.term(snapshot.index) !== snapshot.term;", replace: "log.lastIndex < snapshot.index;" },
+    40,
+    "raft-folders",
+  ),
+  bug(
     "replay-keeps-overwritten",
     "keeps entries on restart that later ones in the journal replaced",
     "../../../foundation/log-engine/src/core/recovery.ts",
@@ -275,9 +282,8 @@ const all: readonly PlantedBug[] = [
   ...onDisk,
   ...quorums,
   ...firstMembers,
-  ...newDisk,
   ...lifecycle,
-  ...restoredFolder,
+  ...folders,
   ...histories,
 ];
 

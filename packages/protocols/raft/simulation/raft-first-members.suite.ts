@@ -54,6 +54,8 @@ export const suite: Suite<Member, Call> = {
     const member = await createRaft<Command, boolean, string, number | null>(host, {
       group: "registers",
       ...(host.id === misfit ? wrong[String(settings.wrong)]!(voters) : { voters }),
+      // Otherwise the group would wait for the misfit.
+      needsAllFounders: false,
       stateMachine: new Registers(),
       ...small,
     });

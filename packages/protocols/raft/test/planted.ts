@@ -52,16 +52,17 @@ export const planted = [
     name: "offer-by-half-a-joint",
     what: "ignores the outgoing voters when it offers a read index",
     file: "src/core/reads/pair-reads.ts",
-    find: "reachedByQuorum(s.members,",
-    replace: "reachedByQuorum({ voters: s.members.voters, outgoing: [] },",
+    find: "reachedByFolders(s,",
+    replace:
+      "reachedByFolders({ ...s, members: Object.create(s.members, { outgoing: { value: [] }, counts: { value: () => true } }) },",
     test: "test/quick.test.ts",
   },
   {
     name: "offer-to-a-learner",
     what: "offers a read index to any follower in a group of three",
     file: "src/core/reads/pair-reads.ts",
-    find: "return reachedByQuorum(",
-    replace: "return s.members.voters.length <= 3 || reachedByQuorum(",
+    find: "return reachedByFolders(",
+    replace: "return s.members.voters.length <= 3 || reachedByFolders(",
     test: "test/quick.test.ts",
   },
   {
@@ -76,9 +77,10 @@ export const planted = [
     name: "offer-of-an-old-leader",
     what: "makes and takes offers whatever their term",
     file: "src/core/leader-core.ts",
-    find: "    if (isFromBeforeRecovery(s, from, message)) return;",
+    find: "    if (onQuorumRead(s, from, body, term)) return;",
     replace: `    if (body.$case === "readRequest") onReadRequest(s, from, { ...body.value, survey: false });
-    if (body.value.surveyed === false) return onReadResponse(s, body.value);`,
+    if (body.value.surveyed === false) return onReadResponse(s, body.value);
+    if (onQuorumRead(s, from, body, term)) return;`,
     test: "test/quick.test.ts",
   },
   {

@@ -12,7 +12,7 @@ export const planted = [
     name: "epoch-promised-twice",
     what: "follows two leaders into one epoch",
     file: "src/core/discovery.ts",
-    find: "s.vote === from || (s.vote === null && s.leader === null)",
+    find: "hasVotedFor(s, from) || (s.vote === null && s.leader === null)",
     replace: "true",
     test: "test/quick.test.ts",
   },

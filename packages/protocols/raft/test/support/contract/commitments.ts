@@ -1,11 +1,6 @@
-import type { NodeId } from "@coterie/host";
-import type { LeaderInspection, Weights } from "@coterie/log-engine";
+import type { Member } from "@coterie/log-engine";
+import { lists, mayCommit, mayElect } from "./quorums.ts";
 import { differ, type Sight, type View, type Watch, whatOf } from "./watch.ts";
-
-type Members = Pick<
-  LeaderInspection["members"],
-  "voters" | "outgoing" | "commitQuorum" | "outgoingCommitQuorum" | "weights" | "outgoingWeights"
->;
 
 /** A committed entry, and the term of the member that was first seen to have committed it. */
 interface Committed {
@@ -15,47 +10,7 @@ interface Committed {
   readonly in: number;
 }
 
-/** Whether enough members hold an entry to commit it. During a membership change, this must be true for both sets of voters. */
-function mayCommit(members: Members, holds: (voter: NodeId) => boolean): boolean {
-  return ofBoth(members, (voters, commitQuorum, weights) => {
-    if (weights) return isHeavy(weights, holds);
-    const those = voters.filter(holds).length;
-    return commitQuorum === undefined ? those * 2 > voters.length : those >= commitQuorum;
-  });
-}
-
-/** Whether these members can elect a leader. They must be a majority and intersect every commit quorum. */
-export function mayElect(members: Members, holds: (voter: NodeId) => boolean): boolean {
-  return ofBoth(members, (voters, commitQuorum, weights) => {
-    if (weights) return isHeavy(weights, holds);
-    const others = voters.filter((voter) => !holds(voter)).length;
-    return others * 2 < voters.length && (commitQuorum === undefined || others < commitQuorum);
-  });
-}
-
-function ofBoth(
-  members: Members,
-  enough: (
-    voters: readonly NodeId[],
-    commitQuorum: number | undefined,
-    weights: Weights | undefined,
-  ) => boolean,
-): boolean {
-  const { voters, outgoing, commitQuorum, outgoingCommitQuorum, weights, outgoingWeights } = members;
-  const areOutgoing = outgoing.length === 0 || enough(outgoing, outgoingCommitQuorum, outgoingWeights);
-  return areOutgoing && enough(voters, commitQuorum, weights);
-}
-
-/** Whether these voters are a weighted quorum. Does not use the core's own function, so that a bug there is noticed. */
-function isHeavy(weights: Weights, holds: (voter: NodeId) => boolean): boolean {
-  const balance = new Map<number, number>();
-  for (const [voter, { set, weight }] of weights)
-    if (weight > 0) balance.set(set, (balance.get(set) ?? 0) + (holds(voter) ? weight : -weight));
-  const sides = [...balance.values()].map((value) => (value > 0 ? 1 : -1));
-  return sides.reduce((sum: number, side) => sum + side, 0) > 0;
-}
-
-/** Tracks committed entries and checks that they were committed correctly. */
+/** Tracks the committed entries of one history, and checks that they were committed correctly. */
 export class Commitments {
   readonly #watch: Watch;
   readonly #committed: Committed[] = [];
@@ -92,10 +47,19 @@ export class Commitments {
   byQuorum(view: View): string | undefined {
     const index = this.#commits(view);
     if (index === undefined) return undefined;
-    const { id, now, matchIndex } = view;
-    const holds = (voter: NodeId): boolean => (voter === id ? now.stableIndex : matchIndex(voter)) >= index;
-    if (mayCommit(now.members, holds)) return undefined;
-    return `${id} commits entry ${index}, which only ${now.members.all.filter(holds).join(", ")} hold durably`;
+    const { id, now, log, matchIndex } = view;
+    const holds = (voter: Member): boolean => {
+      if (voter.id === id && lists(voter, now.folder)) return now.stableIndex >= index;
+      // `matchIndex` is about one folder of a node only.
+      if (this.#watch.foldersOf(voter.id).length === 1 && matchIndex(voter.id) < index) return false;
+      return this.#watch.listed(voter).some((trail) => trail.holds(index, log.term(index)!));
+    };
+    const { configuration } = now.members;
+    if (mayCommit(configuration, holds)) return undefined;
+    const holders = [...configuration.voters, ...configuration.outgoing]
+      .filter(holds)
+      .map((voter) => voter.id);
+    return `${id} commits entry ${index}, which only the listed folders of ${holders.join(", ")} hold durably`;
   }
 
   /**
@@ -107,21 +71,24 @@ export class Commitments {
     if (index === undefined) return undefined;
     const { id, log, now, matchIndex } = view;
     const term = log.term(index)!;
-    for (const rival of this.#watch.ids) {
-      const holds = matchIndex(rival) >= index || this.#watch.holds(rival, index, term);
-      if (rival === id || holds) continue;
-      const ends = this.#watch.last(rival)!;
-      const grants = (voter: NodeId): boolean => voter === rival || mayLead(ends, this.#end(voter, view));
-      if (mayElect(now.members, grants) || mayElect(ends.members, grants))
-        return `${id} commits entry ${index} of term ${term}, but ${rival} lacks it and could be elected: its log ends in ${ends.lastIndex} of term ${ends.lastTerm}`;
+    for (const trail of this.#watch.latest) {
+      const rival = trail.last;
+      const holds = matchIndex(rival.id) >= index || trail.holds(index, term);
+      if (holds || rival.history !== now.history) continue;
+      const grants = (voter: Member): boolean => {
+        const seen = this.#watch.foldersOf(voter.id).at(-1)?.last;
+        if (seen === undefined || !lists(voter, seen.folder)) return false;
+        return seen === rival || mayLead(rival, this.#end(seen, view));
+      };
+      if (mayElect(now.members.configuration, grants) || mayElect(rival.members.configuration, grants))
+        return `${id} commits entry ${index} of term ${term}, but ${rival.id} lacks it and could be elected: its log ends in ${rival.lastIndex} of term ${rival.lastTerm}`;
     }
     return undefined;
   }
 
   /** The position that a voter's log has certainly reached: its last seen end, or the leader's `matchIndex` if later. */
-  #end(voter: NodeId, { matchIndex, log }: View): Pick<Sight, "lastIndex" | "lastTerm"> {
-    const seen = this.#watch.last(voter) ?? { lastIndex: 0, lastTerm: 0 };
-    const index = matchIndex(voter);
+  #end(seen: Sight, { matchIndex, log }: View): Pick<Sight, "lastIndex" | "lastTerm"> {
+    const index = matchIndex(seen.id);
     const known = { lastIndex: index, lastTerm: log.term(index) ?? 0 };
     return mayLead(seen, known) ? seen : known;
   }

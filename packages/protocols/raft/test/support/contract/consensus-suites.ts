@@ -3,7 +3,7 @@ import { type Command, logWorkload, Registers } from "@coterie/log-engine/contra
 import type { RegisterCall, Settings, Suite, Workload } from "@coterie/simulation";
 import type { ConsensusOptions } from "../../../src/node/consensus-options.ts";
 import { type Call, meddled, type RegistersMember } from "./calls.ts";
-import { lastingInvariants, leaderInvariants } from "./invariants.ts";
+import { leaderInvariants } from "./invariants.ts";
 import { contest, type LeaseHolder, leasesEndFirst } from "./leases.ts";
 
 /** Registers that clients write, compare and set, and read linearizably, at any member. */
@@ -151,25 +151,5 @@ export function leaseSuite(tried: Tried): Suite<RegistersMember, Call> {
       { consistency: "stale", maxStalenessMs: 150 },
       { consistency: "stale", maxStalenessMs: 1_000 },
     ]),
-  };
-}
-
-/**
- * Any node's folder may be restored to an earlier state while other nodes are down. The node has then forgotten later votes and
- * acknowledgements, and must not take part in quorums as if it remembered them.
- */
-export function restoredSuite(tried: Tried): Suite<RegistersMember, RegisterCall> {
-  return {
-    ...everythingSuite(tried),
-    name: `${tried.name}-restored`,
-    faults: ["loss", "duplicate", "reorder", "delay", "partition", "slow", "crash", "coup", "pause", "wipe"],
-    hasCaughtUp(member) {
-      const { isRestoring, lostDiskSeenBy } = member.status();
-      return !isRestoring && lostDiskSeenBy === undefined;
-    },
-    invariants: lastingInvariants,
-    workload,
-    // Heal all nodes, because any of them may be the only node that knows what a restored node has forgotten.
-    heals: "all",
   };
 }

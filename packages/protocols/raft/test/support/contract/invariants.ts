@@ -1,7 +1,9 @@
 import type { NodeId } from "@coterie/host";
+import type { Member } from "@coterie/log-engine";
 import type { Invariant } from "@coterie/simulation";
-import { Commitments, mayElect } from "./commitments.ts";
-import { type Inspectable, type Sight, type View, Watch } from "./watch.ts";
+import { Commitments } from "./commitments.ts";
+import { mayElect, splitOf } from "./quorums.ts";
+import { type Identify, type Inspectable, type Sight, type Trail, type View, Watch } from "./watch.ts";
 
 /** A rule that must hold after every event. Returns a description of the violation, or undefined. */
 type Rule = (view: View) => string | undefined;
@@ -12,10 +14,12 @@ type Rule = (view: View) => string | undefined;
  * mean that at most one value is ever chosen for a slot, and that every leader has this value.
  *
  * These rules fail at the event that causes a problem, long before a leader lacks an entry or a client sees a wrong result.
+ * Without `identify`, each node must keep its folder, and the group has one history.
  */
-export function leaderInvariants(): readonly Invariant<Inspectable>[] {
-  const watch = new Watch();
-  const commitments = new Commitments(watch);
+export function leaderInvariants(identify?: Identify): readonly Invariant<Inspectable>[] {
+  const watch = new Watch(identify);
+  const histories = new Map<string, Commitments>();
+  let commitments: Commitments;
   let view: View;
   const rule = (name: string, broken: Rule): Invariant<Inspectable> => ({ name, check: () => broken(view) });
   return [
@@ -23,19 +27,26 @@ export function leaderInvariants(): readonly Invariant<Inspectable>[] {
       name: "members can be inspected",
       check(node, id) {
         view = watch.look(node, id);
+        commitments = histories.get(view.now.history) ?? new Commitments(watch);
+        histories.set(view.now.history, commitments);
         return undefined;
       },
     },
+    rule("a mark stands for one folder", ownMark(watch)),
     rule("a restart finds everything that was durable", survives),
     rule("nothing is durable before it was written", writtenBefore),
     rule("election safety: at most one leader in a term", oneLeader()),
     rule("a leader has the votes of a quorum", elected(watch)),
     rule("leader append-only: a leader never overwrites or deletes entries", appendOnly),
+    rule("a leader changes the members one safe step at a time", safeStep),
     rule(
       "log matching: entries with the same index and term are equal, as are all entries before them",
       matching,
     ),
-    rule("entries that a member has acknowledged are durable as long as the leader's term lasts", owed()),
+    rule(
+      "entries that a member has acknowledged are durable as long as the leader's term lasts",
+      owed(watch),
+    ),
     rule("leader completeness: a leader has every entry that was committed in an earlier term", (it) =>
       commitments.complete(it),
     ),
@@ -49,17 +60,15 @@ export function leaderInvariants(): readonly Invariant<Inspectable>[] {
   ];
 }
 
-const independentOfDisks = [
-  /can be inspected/,
-  /^election safety/,
-  /^log matching/,
-  /^leader completeness/,
-  /^state machine/,
-];
-
-/** The invariants that hold even if a disk loses data. */
-export function lastingInvariants(): readonly Invariant<Inspectable>[] {
-  return leaderInvariants().filter(({ name }) => independentOfDisks.some((rule) => rule.test(name)));
+function ownMark(watch: Watch): Rule {
+  return ({ id, now, before, trail }) => {
+    const { mark } = now.folder;
+    if (before?.folder.mark === mark) return undefined;
+    if (watch.foldersOf(id).some((other) => other !== trail && other.last.folder.mark === mark))
+      return `${id} has the mark of its earlier folder`;
+    const wasUsed = before?.hardStateIsDurable && (before.vote !== null || before.stableIndex > 0);
+    return wasUsed ? `${id} has drawn a new mark, although it has kept its folder` : undefined;
+  };
 }
 
 /** A term, vote or entry that a member has reported as durable must survive a restart. */
@@ -86,17 +95,17 @@ function writtenBefore({ id, now, isNewProcess, firstNew }: View): string | unde
 }
 
 function oneLeader(): Rule {
-  const leaders = new Map<number, NodeId>();
-  return ({ id, now: { role, term } }) => {
+  const leaders = new Map<string, Trail>();
+  return ({ id, trail, now: { role, term, history } }) => {
     if (role !== "leader") return undefined;
-    const leader = leaders.get(term);
-    leaders.set(term, id);
-    if (leader === undefined || leader === id) return undefined;
-    return `both ${leader} and ${id} lead term ${term}`;
+    const leader = leaders.get(`${history}/${term}`);
+    if (leader === undefined) leaders.set(`${history}/${term}`, trail);
+    else if (leader !== trail) return `both ${leader.last.id} and ${id} lead term ${term}`;
+    return undefined;
   };
 }
 
-export function leads(sight: Sight | undefined, term: number): boolean {
+function leads(sight: Sight | undefined, term: number): boolean {
   return sight?.role === "leader" && sight.term === term;
 }
 
@@ -105,13 +114,26 @@ function elected(watch: Watch): Rule {
   return ({ id, now, before, isNewProcess }) => {
     const { role, term, members } = now;
     if (role !== "leader" || (!isNewProcess && leads(before, term))) return undefined;
-    const mayHaveVoted = (voter: NodeId): boolean => {
-      const seen = watch.last(voter);
-      return seen !== undefined && (seen.term > term || (seen.term === term && seen.vote === id));
-    };
-    if (mayElect(members, mayHaveVoted)) return undefined;
-    return `${id} leads term ${term}, for which only ${members.all.filter(mayHaveVoted).join(", ")} can have voted`;
+    const mayHaveVoted = (voter: Member): boolean =>
+      watch.listed(voter).some(({ last }) => last.term > term || (last.term === term && last.vote === id));
+    const { configuration } = members;
+    if (mayElect(configuration, mayHaveVoted)) return undefined;
+    const voters = [...configuration.voters, ...configuration.outgoing].filter(mayHaveVoted);
+    return `${id} leads term ${term}, for which only the listed folders of ${voters.map((voter) => voter.id).join(", ")} can have voted`;
   };
+}
+
+/** Members that have only one of two consecutive configurations must not be able to go on without each other. */
+function safeStep({ id, now, before, isNewProcess, log }: View): string | undefined {
+  const { term, members, commitIndex } = now;
+  if (isNewProcess || !leads(now, term) || !leads(before, term)) return undefined;
+  const earlier = before!.members;
+  if (members.index === earlier.index) return undefined;
+  const change = `${id} changes the members at ${members.index}`;
+  if (earlier.index > commitIndex) return `${change}, before it has committed the change at ${earlier.index}`;
+  if (log.term(commitIndex) !== term) return `${change}, before it has committed an entry of its term`;
+  const side = splitOf(earlier.configuration, members.configuration);
+  return side && `${change} in one step, so ${side.join(", ")} could elect a leader while the others go on`;
 }
 
 function appendOnly({ id, now, before, isNewProcess, firstNew }: View): string | undefined {
@@ -135,20 +157,24 @@ interface Debt {
 }
 
 /** A leader relies on `matchIndex` to commit entries, so each follower must durably hold its log up to that index. */
-function owed(): Rule {
-  const debts = new Map<NodeId, Debt>();
-  const note = (debtor: NodeId, leader: View): void => {
-    const index = leader.matchIndex(debtor);
-    const { term } = leader.now;
+function owed(watch: Watch): Rule {
+  const debts = new Map<Trail, Debt>();
+  const note = (id: NodeId, leader: View): void => {
+    const index = leader.matchIndex(id);
+    const { term, members } = leader.now;
+    const folders = watch.foldersOf(id);
+    const debtor = folders.at(-1);
+    if (index === 0 || debtor === undefined) return;
+    // Until a leader has listed a new folder, it may still count on the former one.
+    if (folders.length > 1 && members.markOf(id) !== debtor.last.folder.mark) return;
     const known = debts.get(debtor);
-    if (index === 0 || (known && (known.term > term || (known.term === term && known.index >= index))))
-      return;
+    if (known && (known.term > term || (known.term === term && known.index >= index))) return;
     debts.set(debtor, { leader: leader.id, term, index, entryTerm: leader.log.term(index) });
   };
   return (view) => {
-    const { id, now, log } = view;
+    const { id, now, trail, log } = view;
     if (now.role === "leader") for (const member of now.members.all) if (member !== id) note(member, view);
-    const debt = debts.get(id);
+    const debt = debts.get(trail);
     if (debt === undefined || debt.term !== now.term) return undefined;
     const { leader, index, entryTerm } = debt;
     if (now.stableIndex < index)

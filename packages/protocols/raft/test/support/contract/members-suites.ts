@@ -8,6 +8,8 @@ import { everythingSuite, registersNode, type Tried } from "./consensus-suites.t
 interface BecomeCall extends Pick<MembersChange, "voters" | "commitQuorum" | "weights"> {
   readonly op: "become";
   readonly learners: readonly string[];
+  /** Promotes all learners instead, if there are any. */
+  readonly promotes?: boolean;
 }
 
 export type MembersCall = Call | BecomeCall;
@@ -66,7 +68,10 @@ function become(random: Random): BecomeCall {
   // A group cannot consist of a witness only.
   const voters = some.some((id) => id !== witness) ? some : [nodes[random.between(0, 3)]!];
   const others = drawn.filter(({ id, share }) => share > 0.8 && !voters.includes(id));
-  return { op: "become", voters, learners: others.map(({ id }) => id) };
+  // A small group with many learners grows by several voters at once.
+  if (random.float() < 0.15)
+    return { op: "become", voters: voters.slice(0, 1), learners: nodes.filter((id) => id !== voters[0]) };
+  return { op: "become", voters, learners: others.map(({ id }) => id), promotes: random.float() < 0.2 };
 }
 
 /**
@@ -75,12 +80,20 @@ function become(random: Random): BecomeCall {
  * Sends the change to the leader that the given member knows. Most changes fail, because another change is in progress or the
  * member is not the leader. A witness stays a witness, and is never a learner.
  */
-async function change(member: RegistersMember, { voters, learners }: BecomeCall, wait: Wait): Promise<void> {
-  if (member.status().group !== withWitness)
-    return member.changeMembers({ voters, learners }, { ...wait, force: true });
+async function change(member: RegistersMember, call: BecomeCall, wait: Wait): Promise<void> {
+  const now = member.status();
+  const { voters, learners } =
+    call.promotes && now.learners.length > 0
+      ? { voters: [...now.voters, ...now.learners], learners: [] }
+      : call;
+  if (now.group !== withWitness) return member.changeMembers({ voters, learners }, { ...wait, force: true });
   const full = learners.filter((id) => id !== witness);
   const kinds = voters.includes(witness) ? { witness } : {};
   await member.changeMembers({ voters, learners: full, ...kinds }, { ...wait, force: true });
+}
+
+function wantedBy({ op: _op, promotes: _promotes, ...wanted }: BecomeCall): MembersChange {
+  return wanted;
 }
 
 /** The members and their commit quorum change all the time. */
@@ -107,7 +120,9 @@ export function quorumsSuite(tried: Tried): Suite<RegistersMember, QuorumsCall> 
       kind: (call) => (mayBeRefused(call) ? "become, quorum as it is" : call.op),
       mayGoUnanswered: (call) => call.op === "shake" || mayBeRefused(call),
       perform: (member, call, wait) =>
-        call.op === "become" ? member.changeMembers(call, wait) : workload.perform(member, call, wait),
+        call.op === "become"
+          ? member.changeMembers(wantedBy(call), wait)
+          : workload.perform(member, call, wait),
     },
   };
 }
@@ -134,7 +149,7 @@ export function weightsSuite(tried: Tried): Suite<RegistersMember, WeightsCall> 
       },
       perform: (member, call, wait) =>
         call.op === "become"
-          ? member.changeMembers(call, { ...wait, force: true })
+          ? member.changeMembers(wantedBy(call), { ...wait, force: true })
           : workload.perform(member, call, wait),
     },
   };

@@ -1,15 +1,22 @@
 import type { NodeId } from "@coterie/host";
-import { type Entry, EntryKind, type LeaderInspection } from "@coterie/log-engine";
+import { type Entry, EntryKind, type Folder, type LeaderInspection, type Member } from "@coterie/log-engine";
+import { lists } from "./quorums.ts";
 
 /** The part of a member that invariants need, independent of its state machine. */
 export interface Inspectable {
   inspect(): LeaderInspection;
 }
 
+/** For worlds that replace folders: an object that stands for a member's folder, and a name for the history that it is in now. */
+export type Identify = (member: Inspectable) => { readonly folder: object; readonly history: string };
+
 /** The state of a member after one of its events. */
 export interface Sight {
   /** The member. A restart creates a new object. */
   readonly of: Inspectable;
+  readonly id: NodeId;
+  readonly folder: Folder;
+  readonly history: string;
   readonly role: LeaderInspection["role"];
   readonly term: number;
   readonly vote: NodeId | null;
@@ -28,7 +35,8 @@ export interface Sight {
 export interface View {
   readonly id: NodeId;
   readonly now: Sight;
-  /** Undefined if the member was never seen. After a restart, its state before the crash. */
+  readonly trail: Trail;
+  /** Undefined if the folder was never seen. After a restart, its state before the crash. */
   readonly before: Sight | undefined;
   /** Whether this is the first event since the member has started. */
   readonly isNewProcess: boolean;
@@ -38,6 +46,23 @@ export interface View {
   readonly firstNew: number;
   /** The index of an entry in this log that differs from another log's entry with the same index and term, if there is one. */
   readonly mismatch: number | undefined;
+}
+
+/** What was seen of one folder. */
+export class Trail {
+  /** The last known state. For a member that has crashed or a folder that is lost, its state before that. */
+  last: Sight;
+  /** The terms of the entries in the log, by index. Terms of compacted entries may be missing. */
+  readonly terms: number[] = [];
+
+  constructor(first: Sight) {
+    this.last = first;
+  }
+
+  /** Whether the log holds the entry with this index and term, or a snapshot that covers it. */
+  holds(index: number, term: number): boolean {
+    return index <= this.last.baseIndex || this.terms[index] === term;
+  }
 }
 
 interface Known {
@@ -58,32 +83,40 @@ export function differ(one: string | undefined, other: string | undefined): bool
 
 /** Follows all members of a world, event by event, and looks only at what has changed. */
 export class Watch {
-  readonly #sights = new Map<NodeId, Sight>();
-  /** The terms of the entries in each member's log, by index. Terms of compacted entries may be missing. */
-  readonly #terms = new Map<NodeId, number[]>();
-  /** All entries that were ever in a log, by index and term. */
+  readonly #identify: Identify | undefined;
+  readonly #byFolder = new Map<object | NodeId, Trail>();
+  readonly #byId = new Map<NodeId, Trail[]>();
+  /** All entries that were ever in a log, by history, index and term. */
   readonly #entries = new Map<string, Known>();
 
-  get ids(): Iterable<NodeId> {
-    return this.#sights.keys();
+  constructor(identify?: Identify) {
+    this.#identify = identify;
   }
 
-  /** The last known state of a member. For a crashed member, its state before the crash. */
-  last(id: NodeId): Sight | undefined {
-    return this.#sights.get(id);
+  /** The latest folder of each node. */
+  get latest(): Trail[] {
+    return [...this.#byId.values()].map((trails) => trails.at(-1)!);
   }
 
-  /** Whether a member's log, as last seen, holds the entry with this index and term, or a snapshot that covers it. */
-  holds(id: NodeId, index: number, term: number): boolean {
-    const base = this.#sights.get(id)?.baseIndex ?? 0;
-    return index <= base || this.#terms.get(id)?.[index] === term;
+  /** All folders that a node has had, in order. */
+  foldersOf(id: NodeId): readonly Trail[] {
+    return this.#byId.get(id) ?? [];
+  }
+
+  /** The folders that have this voter's vote, even if they are lost. */
+  listed(voter: Member): Trail[] {
+    return this.foldersOf(voter.id).filter(({ last }) => lists(voter, last.folder));
   }
 
   look(node: Inspectable, id: NodeId): View {
-    const { log, matchIndex, ...is } = node.inspect();
-    const before = this.#sights.get(id);
+    const is = node.inspect();
+    const { log, matchIndex } = is;
+    const { folder = id, history = "" } = this.#identify?.(node) ?? {};
     const now: Sight = {
       of: node,
+      id,
+      folder: { ...is.folder },
+      history,
       role: is.role,
       term: is.term,
       vote: is.vote,
@@ -96,18 +129,20 @@ export class Watch {
       stableIndex: is.stableIndex,
       stableTerm: log.term(is.stableIndex) ?? 0,
     };
-    this.#sights.set(id, now);
+    let trail = this.#byFolder.get(folder);
+    const before = trail?.last;
+    if (trail === undefined) {
+      trail = new Trail(now);
+      this.#byFolder.set(folder, trail);
+      this.#byId.set(id, [...this.foldersOf(id), trail]);
+    }
+    trail.last = now;
     const isNewProcess = before?.of !== node;
-    return { id, now, before, isNewProcess, log, matchIndex, ...this.#follow(id, log) };
+    return { id, now, trail, before, isNewProcess, log, matchIndex, ...this.#follow(trail, log) };
   }
 
   /** Walks back over the new entries to the first entry that was already seen in this log. */
-  #follow(id: NodeId, log: LeaderInspection["log"]): Pick<View, "firstNew" | "mismatch"> {
-    let terms = this.#terms.get(id);
-    if (terms === undefined) {
-      terms = [];
-      this.#terms.set(id, terms);
-    }
+  #follow({ terms, last }: Trail, log: LeaderInspection["log"]): Pick<View, "firstNew" | "mismatch"> {
     let mismatch: number | undefined;
     let index = log.lastIndex;
     for (; index > log.base.index && terms[index] !== log.term(index); index--) {
@@ -115,7 +150,7 @@ export class Watch {
       const entry = log.entry(index);
       const term = log.term(index)!;
       const prevTerm = log.term(index - 1)!;
-      const key = `${index}/${term}`;
+      const key = `${last.history}/${index}/${term}`;
       const what = entry && whatOf(entry);
       const other = this.#entries.get(key);
       if (other === undefined) this.#entries.set(key, { prevTerm, what });

@@ -1,13 +1,12 @@
 import type { Host, NodeId } from "@coterie/host";
-import {
-  type NodeFailure,
-  type Operation,
-  type Plan,
-  type RegisterCall,
-  type Release,
-  type Settings,
-  type Stage,
-  simulatedAddress,
+import type {
+  NodeFailure,
+  Operation,
+  Plan,
+  RegisterCall,
+  Release,
+  Settings,
+  Stage,
 } from "@coterie/simulation";
 import type { RegistersHandle } from "../calls.ts";
 import { small, type Tried, workload } from "../consensus-suites.ts";
@@ -43,9 +42,6 @@ export class LifecycleRun {
     release: Release,
     settings: Settings,
   ): Promise<RegistersHandle> {
-    if (settings.knowsPeers)
-      for (const id of this.#stage.world.ids)
-        if (id !== host.id) host.transport.connect(id, simulatedAddress(id));
     const member = await create(host, {
       ...small,
       group: "registers",
@@ -63,10 +59,7 @@ export class LifecycleRun {
     // Without these listeners, the member would print the errors.
     member.on("lost-disk", () => {});
     member.on("failed", ({ error }) => host.fail(error));
-    member.propose({ key: "started", value: host.random.between(1, 1_000_000) }, wait).then(
-      () => this.#operator.onWritten(host.id),
-      () => {},
-    );
+    member.propose({ key: "started", value: host.random.between(1, 1_000_000) }, wait).catch(() => {});
     return member;
   }
 
@@ -110,7 +103,6 @@ export class LifecycleRun {
 
   #call(id: NodeId, input: RegisterCall, onAnswer?: () => void): void {
     const { world } = this.#stage;
-    if (this.#operator.isInSecondGroup(id)) return this.#stage.except("second-group");
     world.on(id, async (member) => {
       const index = this.#history.length;
       const begun = { process: String(index), input, invokedAt: world.now };
@@ -138,7 +130,6 @@ export class LifecycleRun {
   }
 
   #compare({ id }: Host, index: number, state: string): void {
-    if (this.#operator.isInSecondGroup(id)) return;
     const first = this.#states.get(index) ?? { id, state };
     this.#states.set(index, first);
     if (first.state !== state)
@@ -152,13 +143,11 @@ export class LifecycleRun {
     const { failures } = this.#stage.world;
     if (this.#stage.stop()) return true;
     while (this.#failuresSeen < failures.length) this.#onStopped(failures[this.#failuresSeen++]!);
-    this.#operator.checkFounder();
     return this.#stage.stop();
   }
 
   #onStopped({ node, error }: NodeFailure): void {
     const { name } = error as Error;
-    if (name === "FirstMembersError") this.#operator.onRefused(node!, error);
     if (name === "NewerDataError" && !this.#hasProposedFee)
       this.#stage.violate(
         "refused rollback",

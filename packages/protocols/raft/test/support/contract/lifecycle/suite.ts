@@ -21,8 +21,6 @@ export function lifecycleSuite(tried: Tried<RegistersHandle>): Suite<RegistersHa
     intensity: 0.3,
     settings: {
       founders: ["one", "one", "one", "all"],
-      // A founder that knows its peers listens for them before it begins a group.
-      knowsPeers: [false, true],
       growsAtMs: [0, 1_000, 6_000],
       snapshotEntries: [10_000, 20],
       initial: ["shared", "by node", "by release"],
@@ -35,11 +33,6 @@ export function lifecycleSuite(tried: Tried<RegistersHandle>): Suite<RegistersHa
     node: (host, nodes, settings) => runs.get(nodes)!.start(tried, host, 1, settings),
     nextRelease: (host, nodes, settings) => runs.get(nodes)!.start(tried, host, 2, settings),
     isChief: (member) => member.status().role === "leader",
-    // The operator checks that only a second group stops in this way.
-    mayStop: (error) => (error as Error).name === "FirstMembersError",
-    exceptions: {
-      "second-group": "A call was left out, because its node was a sole founder with a new disk.",
-    },
     workload: {
       draw: (random, about) =>
         random.between(1, newDiskEvery) === 1

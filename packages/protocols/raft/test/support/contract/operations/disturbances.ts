@@ -3,15 +3,16 @@
 // any time. No clock stops, so leases are valid.
 import type { NodeId, Random } from "@coterie/host";
 import { type CrashKind, type Pair, pick, shuffle } from "@coterie/simulation";
+import type { Group } from "./group.ts";
 import type { Site } from "./site.ts";
 
 /** Something that happens to a group. It does nothing if the group's state does not allow it. */
-export type Action = (site: Site, random: Random) => void | Promise<void>;
+export type Action = (site: Site, random: Random, group: Group) => unknown;
 
 const crashKind = (random: Random): CrashKind => pick(random, ["process", "power"] as const);
 
-/** Ends a fault after a time, or when the faults end. */
-export function lasts({ world, repairs }: Site, forMs: number, end: () => void): void {
+/** Ends a fault after a time, or when the faults end. Returns a function that ends it earlier. */
+export function lasts({ world, repairs }: Site, forMs: number, end: () => void): () => void {
   let isOver = false;
   const once = (): void => {
     if (!isOver) end();
@@ -19,6 +20,7 @@ export function lasts({ world, repairs }: Site, forMs: number, end: () => void):
   };
   repairs.push(once);
   world.at(world.now + forMs, once);
+  return once;
 }
 
 export const stop: Action = (site, random) => {
@@ -34,11 +36,7 @@ export const start: Action = (site, random) => {
   if (down.length > 0) world.start(site.choose(random, down)!);
 };
 
-export const restart: Action = (site, random) => {
-  const id = site.choose(random)!;
-  site.world.crash(id, crashKind(random));
-  lasts(site, random.between(1, 200), () => site.world.start(id));
-};
+export const restart: Action = (site, random) => bounce(site, random, site.choose(random)!);
 
 export const restartAll: Action = async (site, random) => {
   const { world } = site;
@@ -82,35 +80,89 @@ export const stallDisk: Action = (site, random) => {
   });
 };
 
+function burst(site: Site, id: NodeId, group: Group, writes: number): void {
+  for (let i = 0; i < writes; i++) site.call(id, group, "write");
+}
+
+/** Cuts some nodes off from the others. Returns a function that ends this early. */
+export function isolate(site: Site, ids: readonly NodeId[], forMs: number): () => void {
+  site.note(undefined, `${ids.join(", ")} cut off for ${forMs} ms`);
+  const others = site.world.ids.filter((id) => !ids.includes(id));
+  return lasts(site, forMs, site.world.partition(ids, others));
+}
+
+export function bounce(site: Site, random: Random, id: NodeId, downMsMax = 200): void {
+  site.world.crash(id, crashKind(random));
+  lasts(site, random.between(1, downMsMax), () => site.world.start(id));
+}
+
+/** A node's last messages arrive seconds late, when it may have another folder. */
+export async function delayLastMessages(site: Site, random: Random, id: NodeId): Promise<void> {
+  const { world } = site;
+  const pairs = world.ids.filter((other) => other !== id).map((other): Pair => [id, other]);
+  const { minMs, meanMs } = world.network.conditionOf(pairs[0]!)!.model.delay;
+  const lift = world.disturb({ pairs, factor: random.between(200, 2_000) / (minMs + meanMs) });
+  await site.rest(random.between(20, 250));
+  lift();
+}
+
+/** A leader is cut off with a long log that no other member has. It crashes while it installs the next leader's snapshot. */
+export const rivalLog: Action = async (site, random, group) => {
+  const { world } = site;
+  const rival = await site.settle(group);
+  if (rival === undefined) return;
+  const reconnect = isolate(site, [rival], 5_000);
+  burst(site, rival, group, 120);
+  const next = (): NodeId | undefined => site.leaders(group).find((id) => id !== rival);
+  if (!(await site.until(() => next() !== undefined, 3_000))) return reconnect();
+  burst(site, next()!, group, 25);
+  await site.rest(300);
+  const point = pick(random, ["after-snapshot-commit", "after-snapshot-commit", "before-snapshot-commit"]);
+  world.points.trap(rival, `${site.operated.name}:${point}`, 1, () => {
+    const crash = (): void => bounce(site, random, rival);
+    if (random.float() < 0.5) crash();
+    else world.at(world.now + random.float() * 2, crash);
+  });
+  reconnect();
+  await site.rest(1_000);
+};
+
 /** A node misses many writes, and is still catching up when the next action begins. */
-export const fallBehind: Action = async (site, random) => {
+export const fallBehind: Action = async (site, random, group) => {
   const id = site.choose(random)!;
   site.world.crash(id, crashKind(random));
-  for (const leader of site.leaders) for (let i = 0; i < 100; i++) site.call(leader, "write");
+  for (const leader of site.leaders(group)) burst(site, leader, group, 100);
   await site.rest(random.between(500, 2_000));
   site.world.start(id);
   await site.rest(random.between(50, 500));
 };
 
-export const campaign: Action = (site, random) => {
+export const campaign: Action = (site, random, group) => {
   const id = site.choose(random)!;
   site.note(id, "campaign()");
-  site.world.on(id, ({ member }) => member?.campaign());
+  site.world.on(id, () => site.member(id, group)?.campaign());
 };
 
-export const forgetLeader: Action = (site, random) => {
+export const forgetLeader: Action = (site, random, group) => {
   const id = site.choose(random)!;
   site.note(id, "forgetLeader()");
-  site.world.on(id, ({ member }) => member?.forgetLeader());
+  site.world.on(id, () => site.member(id, group)?.forgetLeader());
 };
 
 /** The caller does not wait for the result, so the next transfer may supersede this one. */
-export const transfer: Action = (site, random) => {
+export const transfer: Action = (site, random, group) => {
   const timeoutMs = pick(random, [100, 2_000]);
-  for (const leader of site.leaders) {
+  for (const leader of site.leaders(group)) {
     const others = site.world.ids.filter((id) => id !== leader);
     const to = random.float() < 0.1 ? undefined : site.choose(random, others);
     site.note(leader, `transferLeadership(${to ?? ""})`);
-    site.world.on(leader, ({ member }) => void member?.transferLeadership(to, { timeoutMs }).catch(() => {}));
+    site.world.on(
+      leader,
+      () =>
+        void site
+          .member(leader, group)
+          ?.transferLeadership(to, { timeoutMs })
+          .catch(() => {}),
+    );
   }
 };

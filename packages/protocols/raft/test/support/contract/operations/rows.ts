@@ -1,12 +1,19 @@
 import { json, type StateMachine } from "@coterie/state-machine";
 
-/** A table to which each command adds a row. A command returns the number of rows, and a read returns all rows. */
-export function rowsMachine(rowBytes: number): StateMachine<number, number, null, readonly number[]> {
+/** The result of a command: the number of rows, and the command's place in the log. */
+export interface Written {
+  readonly count: number;
+  readonly index: number;
+  readonly term: number;
+}
+
+/** A table to which each command adds a row. A read returns all rows. */
+export function rowsMachine(rowBytes: number): StateMachine<number, Written, null, readonly number[]> {
   let rows: number[] = [];
   return {
     commands: json<number>(),
-    results: json<number>(),
-    apply: (row) => rows.push(row),
+    results: json<Written>(),
+    apply: (row, { index, term }) => ({ count: rows.push(row), index, term: term! }),
     query: () => rows.slice(),
     snapshot() {
       const bytes = new Uint8Array(rows.length * rowBytes);
@@ -40,6 +47,7 @@ export function rowsMachine(rowBytes: number): StateMachine<number, number, null
 export class KnownRows {
   /** Has holes where no answer has shown the row yet. */
   #rows: number[] = [];
+  #written: Written[] = [];
   readonly #places: Map<number, number> = new Map();
 
   /** The most rows that an answer has shown. */
@@ -47,15 +55,18 @@ export class KnownRows {
     return this.#rows.length;
   }
 
-  /** A new history that begins with the first `length` rows of this one. */
-  fork(length: number): KnownRows {
+  /** A new history that begins with a log of this one, and must keep the acknowledged commands of that log. */
+  fork(isInLog: (written: Written) => boolean): KnownRows {
     const next = new KnownRows();
-    next.#rows = this.#rows.slice(0, length);
+    next.#written = this.#written.filter(isInLog);
+    next.#rows = this.#rows.slice(0, Math.max(0, ...next.#written.map(({ count }) => count)));
     return next;
   }
 
   /** Notes an acknowledged command that began when `before` rows were known. Returns what is wrong. */
-  written(row: number, count: number, before: number): string | undefined {
+  written(row: number, written: Written, before: number): string | undefined {
+    const { count } = written;
+    this.#written.push(written);
     if (count <= before)
       return `the command ${row} became row ${count}, but ${before} rows existed before it`;
     return this.#note(row, count - 1);

@@ -1,86 +1,63 @@
 import type { Host, NodeId, Random, Wait } from "@coterie/host";
-import type { ConsensusHandle, Members } from "@coterie/log-engine";
-import {
-  type Operation,
-  pick,
-  type Settings,
-  type Stage,
-  simulatedAddress,
-  type World,
-} from "@coterie/simulation";
+import type { ConsensusHandle } from "@coterie/log-engine";
+import { type Operation, pick, type Settings, type Stage, type World } from "@coterie/simulation";
 import type { Disk } from "@coterie/storage";
 import type { ConsensusGroupsHandle, ConsensusGroupsOptions } from "../../../../src/node/consensus-groups.ts";
 import type { ConsensusOptions } from "../../../../src/node/consensus-options.ts";
 import type { QuorumRecovery } from "../../../../src/node/recovery/recover-quorum.ts";
-import { KnownRows, rowsMachine } from "./rows.ts";
+import type { Copy } from "./folders.ts";
+import { type Folder, type Founding, Group, isWitness } from "./group.ts";
+import { rowsMachine, type Written } from "./rows.ts";
 
-export type RowsMember = ConsensusHandle<number, number, null, readonly number[]>;
+export type RowsMember = ConsensusHandle<number, Written, null, readonly number[]>;
 
-/**
- * The functions of the protocol under test.
- */
+/** The functions of the protocol under test. */
 export interface Operated {
-  /** The prefix for the names of the suites. */
+  /** The protocol's name, which is the prefix for the names of its suites and crash points. */
   readonly name: string;
   readonly create: (
     host: Host,
-    options: ConsensusOptions<number, number, null, readonly number[]>,
+    options: ConsensusOptions<number, Written, null, readonly number[]>,
   ) => Promise<RowsMember>;
   readonly createGroups: (host: Host, options: ConsensusGroupsOptions) => Promise<ConsensusGroupsHandle>;
   readonly recoverQuorum: (disk: Disk, options: QuorumRecovery) => Promise<unknown>;
   readonly beginFrom: (host: Host, group: string, snapshot: AsyncIterable<Uint8Array>) => Promise<void>;
 }
 
-/**
- * A running node.
- */
+/** A running node. */
 export interface OperatedNode {
   readonly host: Host;
-  /** Undefined while the member is closed. */
-  member?: RowsMember | undefined;
   /** With the setting `sharesHost`. */
-  groups?: ConsensusGroupsHandle;
+  readonly groups: ConsensusGroupsHandle | undefined;
+  /** The open members. One that is being destroyed still has its former folder. */
+  readonly members: Map<Group, { readonly member: RowsMember; readonly folder: Folder }>;
+  /** The groups that are being opened or destroyed. */
+  readonly busy: Set<Group>;
 }
 
-/** What the operator knows of a node's folder. Emptying the folder replaces this object. */
-export interface Folder {
-  /** The history that the node's answers must fit. */
-  readonly history: KnownRows;
-  readonly voters: readonly NodeId[];
-  readonly witness?: NodeId | undefined;
-  /** Runs before the member is opened, until it has succeeded once. */
-  prepare?: ((host: Host) => Promise<unknown>) | undefined;
-  /** Set while the group may still count on an earlier folder of this node. */
-  isLost?: boolean;
-  /** The name of an error with which the manual lets this node stop. */
-  mayStopWith?: string | undefined;
-}
+type Op = "write" | "read" | "lease";
 
-export const group = "rows";
-export const timing = {
+const shared = {
   electionTimeoutMs: 500,
   heartbeatIntervalMs: 100,
   journalSegmentBytes: 16_384,
+  commandBytesMax: 1_024,
 } as const;
-const shared = { ...timing, commandBytesMax: 1_024 } as const;
 const callMs = 3_000;
 /** A program that writes at its start waits this long for its node to be added. */
 const firstCallMs = 20_000;
 
-/** The nodes of one world, their folders, and the clients whose answers are judged. */
+/** The nodes of one world, their groups, and the clients whose answers are judged. */
 export class Site {
   readonly stage: Stage<OperatedNode>;
   readonly world: World<OperatedNode>;
   readonly operated: Operated;
   readonly settings: Settings;
-  readonly folders: Map<NodeId, Folder> = new Map();
-  /** The history that the operator maintains. Nodes of earlier ones may still run. */
-  history: KnownRows = new KnownRows();
+  readonly groups: Group[] = [];
   /** Ends the faults that actions have begun. */
   readonly repairs: (() => void)[] = [];
-  /** For nodes whose answers may turn out to be exempt: a function that runs the check of an answer later, or never. */
-  readonly deferrals: Map<NodeId, (check: () => void) => void> = new Map();
-  readonly #keptDown: Set<NodeId> = new Set();
+  /** Backups from all earlier moments. */
+  readonly copies: Copy[] = [];
   readonly #calls: Operation<unknown>[];
   #lastChosen: NodeId | undefined;
 
@@ -95,31 +72,56 @@ export class Site {
     this.operated = operated;
     this.settings = settings;
     this.#calls = calls;
-    const founders = this.world.ids.slice(0, Number(settings.founders));
-    const witness = settings.hasWitness && founders.length > 2 ? founders.at(-1) : undefined;
-    for (const id of this.world.ids) {
-      const first = founders.includes(id) ? { voters: founders, witness } : { voters: [] };
-      this.folders.set(id, { history: this.history, ...first });
-    }
+    for (let i = 0; i < Number(settings.groups ?? 1); i++)
+      this.addGroup(this.world.ids.slice(0, Number(settings.founders)));
   }
 
-  folder(id: NodeId): Folder {
-    return this.folders.get(id)!;
+  /** The first group. */
+  get group(): Group {
+    return this.groups[0]!;
   }
 
-  member(id: NodeId): RowsMember | undefined {
-    return this.world.node(id)?.member;
+  /** Lets all nodes open a further group. */
+  addGroup(voters: readonly NodeId[], quorum = this.settings.quorum): Group {
+    const { needsAllFounders, groups } = this.settings;
+    const founding: Founding = {
+      voters,
+      // A sole founder with an empty folder would begin again, which is the risk of this option.
+      ...(needsAllFounders === false && voters.length > 1 && { needsAllFounders }),
+      ...(quorum === "witness" && voters.length > 2 && { witness: voters.at(-1) }),
+      ...(quorum === "commitQuorum" && { commitQuorum: Math.ceil(voters.length / 3) }),
+      ...(quorum === "weights" && {
+        weights: [Object.fromEntries(voters.map((id, i) => [id, 1 + (i % 2)]))],
+      }),
+    };
+    const group = new Group(
+      this.stage,
+      `g${this.groups.length + 1}`,
+      founding,
+      this.groups.length > 0 || Number(groups) > 1,
+    );
+    this.groups.push(group);
+    for (const id of this.world.ids) this.update(id, group);
+    return group;
   }
 
-  /** Whether a node is running, and has stored this configuration as its last. */
-  hasStored(id: NodeId, { index }: Members): boolean {
-    const is = this.member(id)?.inspect();
-    return is !== undefined && is.members.index === index && is.stableIndex >= Math.max(1, index);
+  member(id: NodeId, group: Group): RowsMember | undefined {
+    const open = this.world.node(id)?.members.get(group);
+    return open?.folder === group.folder(id) && !open.folder.hasStopped ? open.member : undefined;
   }
 
   /** The running members that consider themselves leaders, in any history. */
-  get leaders(): NodeId[] {
-    return this.world.ids.filter((id) => this.member(id)?.status().role === "leader");
+  leaders(group: Group): NodeId[] {
+    return this.world.ids.filter((id) => this.member(id, group)?.inspect().role === "leader");
+  }
+
+  /** Finds the leader of the current history, and has it confirmed by a quorum. */
+  async settle(group: Group): Promise<NodeId | undefined> {
+    const find = (): NodeId | undefined => this.leaders(group).find((id) => !group.folder(id).apart);
+    for (let i = 0; i < 10 && find() === undefined; i++) await this.rest(100);
+    const leader = find();
+    if (leader === undefined) return undefined;
+    return (await this.ask(leader, group, (member, wait) => member.barrier(wait), 500)) ? leader : undefined;
   }
 
   /** Picks a node, and often the one that was picked last, because most faults need several events on one node. */
@@ -137,33 +139,23 @@ export class Site {
     await this.world.run(this.world.now + ms, () => this.stage.stop());
   }
 
-  /** Stops nodes until `release`. If a fault or an action starts one of them, its process opens no member. */
-  keepDown(ids: readonly NodeId[]): void {
-    for (const id of ids) {
-      this.#keptDown.add(id);
-      this.world.crash(id, "process");
-    }
+  /** Runs the world until a condition holds. Returns whether it does. */
+  async until(holds: () => boolean, withinMs: number): Promise<boolean> {
+    return (await this.world.until(() => this.stage.stop() || holds(), withinMs)) && !this.stage.stop();
   }
 
-  release(ids: readonly NodeId[]): void {
-    for (const id of ids) {
-      if (this.#keptDown.delete(id)) this.world.crash(id, "process");
-      this.world.start(id);
-    }
-  }
-
-  /** Makes a call on a node, and runs the world until it ends. Returns whether it has succeeded. */
+  /** Makes a call on a member, and runs the world until it ends. Returns whether it has succeeded. */
   async ask(
     id: NodeId,
-    act: (member: RowsMember, wait: Wait, node: OperatedNode) => Promise<unknown>,
+    group: Group,
+    act: (member: RowsMember, wait: Wait) => Promise<unknown>,
     timeoutMs: number = callMs,
   ): Promise<boolean> {
-    const { world } = this;
-    const node = world.node(id);
-    if (node?.member === undefined) return false;
+    const member = this.member(id, group);
+    if (member === undefined) return false;
     let result: boolean | undefined;
-    world.on(id, () =>
-      act(node.member!, { timeoutMs }, node).then(
+    this.world.on(id, () =>
+      act(member, { timeoutMs }).then(
         () => (result = true),
         (error: unknown) => {
           this.note(id, `the operator's call has failed: ${error}`);
@@ -171,35 +163,63 @@ export class Site {
         },
       ),
     );
-    await world.until(() => result !== undefined || world.node(id) !== node, 10 * timeoutMs);
+    await this.until(() => result !== undefined || this.member(id, group) !== member, 10 * timeoutMs);
     return result === true;
   }
 
+  /** The node is visible before its groups are open, so that the judges see everything that the members do. */
   async start(host: Host): Promise<OperatedNode> {
-    const node: OperatedNode = { host };
-    if (this.#keptDown.has(host.id)) return node;
-    if (this.settings.hasPeers)
-      for (const id of this.world.ids) host.transport.connect(id, simulatedAddress(id));
-    const folder = this.folder(host.id);
-    await folder.prepare?.(host);
-    folder.prepare = undefined;
-    await this.openGroups(node);
-    await this.open(node);
+    const groups = this.settings.sharesHost ? await this.operated.createGroups(host, shared) : undefined;
+    const node: OperatedNode = { host, groups, members: new Map(), busy: new Set() };
+    for (const group of this.groups) void this.#update(node, group);
     return node;
   }
 
-  async openGroups(node: OperatedNode): Promise<void> {
-    if (this.settings.sharesHost) node.groups = await this.operated.createGroups(node.host, shared);
+  observe({ host, members }: OperatedNode): void {
+    for (const [group, { member, folder }] of members)
+      if (!folder.hasStopped) group.observe(host.id, member, folder);
+  }
+
+  /** Lets a running node notice that its folder of a group is to be prepared or opened. */
+  update(id: NodeId, group: Group): void {
+    this.world.on(id, (node) => void this.#update(node, group));
+  }
+
+  async #update(node: OperatedNode, group: Group): Promise<void> {
+    const { host, members, busy } = node;
+    if (busy.has(group)) return;
+    busy.add(group);
+    try {
+      for (let folder = group.folder(host.id); ; folder = group.folder(host.id)) {
+        if (folder.prepare) {
+          await folder.prepare(node);
+          members.delete(group);
+          folder.prepare = undefined;
+        } else if (folder.isClosed || folder.hasStopped || members.has(group)) break;
+        else
+          await this.#open(node, group, folder).catch((error: Error) =>
+            this.#onStopped(host, group, folder, error),
+          );
+        if (host.failed.aborted) break;
+      }
+    } catch (error) {
+      host.fail(error as Error);
+    }
+    busy.delete(group);
+  }
+
+  #onStopped(host: Host, group: Group, folder: Folder, error: Error): void {
+    if (!group.mayStop(host.id, folder, error)) return host.fail(error);
+    this.note(host.id, `${group.name} has stopped: ${error}`);
+    this.stage.count("refused-folder");
+    folder.hasStopped = true;
   }
 
   /** Opens the node's member, which writes at once. */
-  async open(node: OperatedNode): Promise<void> {
-    const { host, groups } = node;
+  async #open({ host, groups, members }: OperatedNode, group: Group, folder: Folder): Promise<void> {
     const { snapshotEntries = 10_000, rowBytes = 4, campaignsAtStart } = this.settings;
-    const { voters, witness } = this.folder(host.id);
     const options = {
-      voters,
-      ...(witness !== undefined && { witness }),
+      ...folder.options,
       stateMachine: rowsMachine(Number(rowBytes)),
       snapshotEntries: Number(snapshotEntries),
       trailingEntries: 2,
@@ -207,37 +227,35 @@ export class Site {
       messageBytesMax: 500,
       inFlightMessagesMax: 2,
     };
-    const member = await (groups?.open(group, options) ??
-      this.operated.create(host, { ...shared, ...options, group }));
+    const member = await (groups?.open(group.name, options) ??
+      this.operated.create(host, { ...shared, ...options, group: group.name }));
+    members.set(group, { member, folder });
     // Without these listeners, the member would print the errors.
     member.on("lost-disk", () => {});
-    member.on("failed", ({ error }) => host.fail(error));
-    member.on("role", ({ role }) => role === "leader" && this.call(host.id, "write"));
-    node.member = member;
-    if (witness === host.id) return;
+    member.on("failed", ({ error }) => this.#onStopped(host, group, folder, error));
+    member.on("role", ({ role }) => role === "leader" && this.call(host.id, group, "write"));
+    if (isWitness(folder, host.id) || group.folder(host.id) !== folder) return;
     if (campaignsAtStart) member.campaign();
-    void this.perform(host.id, member, "write", { timeoutMs: firstCallMs });
+    void this.perform(host.id, group, member, "write", { timeoutMs: firstCallMs });
   }
 
   /** A client's call. Each acknowledged write is followed by a lease read on every leader, where a stale one is most likely. */
-  call(id: NodeId, op: "write" | "read" | "lease"): void {
-    this.world.on(id, async ({ member }) => {
-      if (member === undefined || this.folder(id).witness === id) return;
-      const isAnswered = await this.perform(id, member, op, { timeoutMs: callMs });
+  call(id: NodeId, group: Group, op: Op): void {
+    this.world.on(id, async () => {
+      const member = this.member(id, group);
+      if (member === undefined || isWitness(group.folder(id), id)) return;
+      const isAnswered = await this.perform(id, group, member, op, { timeoutMs: callMs });
       if (isAnswered && op === "write" && this.settings.usesLeases)
-        for (const leader of this.leaders) this.call(leader, "lease");
+        for (const leader of this.leaders(group)) this.call(leader, group, "lease");
     });
   }
 
   /** Makes a call and judges its answer. Returns whether there was one. */
-  async perform(
-    id: NodeId,
-    member: RowsMember,
-    op: "write" | "read" | "lease",
-    wait: Wait,
-  ): Promise<boolean> {
-    const { history } = this.folder(id);
-    const [row, before] = [this.#calls.length, history.length];
+  async perform(id: NodeId, group: Group, member: RowsMember, op: Op, wait: Wait): Promise<boolean> {
+    const { era } = group;
+    const { apart } = group.folder(id);
+    const known = apart ?? era.rows;
+    const [row, length] = [this.#calls.length, known.length];
     const begun = { process: String(row), input: { op }, invokedAt: this.world.now };
     this.#calls.push({ ...begun, outcome: "unknown" });
     const consistency = op === "lease" ? "lease" : "linearizable";
@@ -245,14 +263,11 @@ export class Site {
     const answer = await call.catch(() => undefined);
     if (answer === undefined) return false;
     this.#calls[row] = { ...begun, completedAt: this.world.now, outcome: "ok" };
-    const check = (): void => {
-      const wrong =
-        typeof answer === "number" ? history.written(row, answer, before) : history.read(answer, before);
-      if (wrong !== undefined) this.stage.violate("history", `on ${id}, ${wrong}`);
-    };
-    const defer = this.deferrals.get(id);
-    if (defer === undefined) check();
-    else defer(check);
+    // An adoption no longer has to keep the rows of a folder that was lost in the meantime.
+    const rows = apart ?? era.rows;
+    const before = rows === known ? length : 0;
+    const wrong = "count" in answer ? rows.written(row, answer, before) : rows.read(answer, before);
+    if (wrong !== undefined) this.stage.violate("history", `group ${group.name}: on ${id}, ${wrong}`);
     return true;
   }
 }

@@ -1,161 +1,191 @@
-import { type NodeId, type Random, seededRandom } from "@coterie/host";
-import { type Operation, type Plan, pick, type Settings, type Suite } from "@coterie/simulation";
+import { type NodeId, seededRandom } from "@coterie/host";
+import { type Operation, type Plan, pick, type Suite } from "@coterie/simulation";
 import { leasesEndFirst } from "../leases.ts";
-import { CarefulOperator } from "./careful-operator.ts";
+import type { Action } from "./disturbances.ts";
 import * as disturb from "./disturbances.ts";
-import { grow } from "./growth.ts";
+import { backUp, mayBackUp } from "./folders.ts";
+import * as losses from "./losses.ts";
+import { add, grow } from "./members.ts";
+import { beginFrom, recoverQuorum, stray } from "./other-histories.ts";
+import { checkProgress } from "./progress.ts";
 import { type Operated, type OperatedNode, Site } from "./site.ts";
 
-/**
- * One action, with the seed of its choices, and the time until the next action.
- */
+/** One action, with the seed of its choices, and the time until the next action. */
 export interface OperationCall {
   readonly op: string;
   readonly seed: number;
   readonly restMs: number;
 }
 
-type Actions = Readonly<Record<string, (site: Site, random: Random, operator: CarefulOperator) => unknown>>;
+export type OperatedSuite = Suite<OperatedNode, OperationCall>;
 
-interface Parts extends Pick<Suite<OperatedNode>, "name" | "nodes" | "invariants"> {
-  readonly settings: NonNullable<Suite<OperatedNode>["settings"]>;
-  /** An action is left out of a world in which the setting of its name is false. */
-  readonly actions: Actions;
-  /** The names of the actions, each as often as it is to be drawn. */
-  readonly mix: readonly string[];
-  /** Each world draws a theme, which overrides some settings. A rare sequence of actions is more likely among fewer kinds. */
-  readonly themes?: Readonly<Record<string, Settings>>;
-  /** Returns the settings that a world overrides after its theme. */
-  readonly vary?: (settings: Settings) => Settings;
+interface Parts extends Pick<OperatedSuite, "name" | "nodes" | "invariants" | "intensity"> {
+  readonly settings: NonNullable<OperatedSuite["settings"]>;
+  /**
+   * Each action, and how often it is drawn. Each world leaves out a third of the kinds, because a rare sequence is more likely among
+   * fewer kinds.
+   */
+  readonly actions: Readonly<Record<string, readonly [Action, number]>>;
   readonly restsMs: readonly number[];
   readonly durationMs: number;
 }
 
 const mostly: readonly boolean[] = [false, true, true];
 const seldom: readonly boolean[] = [false, false, true];
-const noChanges: Settings = { remove: false, empty: false };
-const noRestores: Settings = { backUp: false, restore: false };
-const noRecoveries: Settings = { recoverQuorum: false, beginFrom: false };
 
-/** Any theme can restore minorities. Its group then mostly begins small, so that the backups have fewer voters than the group. */
-function withMinorities({ restoresMinority, fewFounders }: Settings): Settings {
-  if (!restoresMinority) return { hasPeers: false };
-  return {
-    ...noRecoveries,
-    backUp: true,
-    restore: true,
-    founders: fewFounders!,
-    hasWitness: false,
-    rowBytes: 4,
-  };
-}
+const groupSettings: Parts["settings"] = {
+  founders: [3, 3, 3, 3, 1, 1, 2, 5],
+  quorum: ["majority", "majority", "majority", "witness", "witness", "weights", "commitQuorum"],
+  needsAllFounders: [true, true, true, false],
+  usesLeases: seldom,
+  campaignsAtStart: seldom,
+  callEveryMs: [250],
+  snapshotEntries: [10_000, 10],
+  // Snapshots with large rows take seconds to send.
+  rowBytes: [4, 4, 4, 2_000],
+  sharesHost: seldom,
+};
 
-/**
- * Lease reads under load, while the leadership is moved and contested all the time. See disturbances.ts.
- */
-export function handoversSuite(operated: Operated): Suite<OperatedNode, OperationCall> {
-  const { campaign, forgetLeader, transfer, restart, cutLink, slowLink, stallDisk } = disturb;
-  const actions = { campaign, forgetLeader, transfer, restart, cutLink, slowLink, stallDisk };
+const commonActions: Parts["actions"] = {
+  stop: [disturb.stop, 1],
+  start: [disturb.start, 1],
+  restartAll: [disturb.restartAll, 1],
+  transfer: [disturb.transfer, 1],
+  cutLink: [disturb.cutLink, 1],
+  add: [add, 3],
+  retire: [losses.retire, 2],
+  lose: [losses.lose, 4],
+};
+
+/** Lease reads under load, while the leadership is moved and contested all the time. */
+export function handoversSuite(operated: Operated): OperatedSuite {
   return operatedSuite(operated, {
     name: `${operated.name}-handovers`,
     nodes: [3, 3, 3, 5],
     durationMs: 15_000,
     restsMs: [0, 0, 30, 150, 400],
-    actions,
-    mix: [...Object.keys(actions), "transfer", "transfer"],
-    invariants: () => [
-      leasesEndFirst(
-        ({ host, member }: OperatedNode) =>
-          member && { member, clock: host.clock, read: (options) => member.read(null, options) },
-      ),
-    ],
-    settings: {
-      founders: [5],
-      usesLeases: [true],
-      callEveryMs: [200, 40],
-      campaignsAtStart: [false, true],
-      ...Object.fromEntries(Object.keys(actions).map((name) => [name, mostly])),
+    actions: {
+      campaign: [disturb.campaign, 1],
+      forgetLeader: [disturb.forgetLeader, 1],
+      transfer: [disturb.transfer, 3],
+      restart: [disturb.restart, 1],
+      cutLink: [disturb.cutLink, 1],
+      slowLink: [disturb.slowLink, 1],
+      stallDisk: [disturb.stallDisk, 1],
     },
+    invariants: () => [
+      leasesEndFirst(({ host, members }: OperatedNode) => {
+        const member = members.values().next().value?.member;
+        return member && { member, clock: host.clock, read: (options) => member.read(null, options) };
+      }),
+    ],
+    settings: { founders: [5], usesLeases: [true], callEveryMs: [200, 40], campaignsAtStart: [false, true] },
   });
 }
 
-/**
- * Ids return with other folders, and histories are abandoned while their members still run. See careful-operator.ts.
- */
-export function historiesSuite(operated: Operated): Suite<OperatedNode, OperationCall> {
-  const { stop, start, restartAll, transfer, cutLink, fallBehind } = disturb;
-  const actions: Actions = {
-    ...{ stop, start, restartAll, transfer, cutLink, fallBehind },
-    add: (_site, random, operator) => operator.add(random),
-    remove: (_site, random, operator) => operator.remove(random),
-    empty: (_site, random, operator) => operator.empty(random),
-    backUp: (_site, _random, operator) => operator.backUp(),
-    restore: async (site, random, operator) => {
-      if (!site.settings.restoresMinority) return operator.restore(random);
-      if (random.float() < 0.3) await operator.restore(random);
-      await grow(site, random, operator, pick(random, [3, site.world.ids.length]));
-      await operator.restoreMinority(random);
+/** Folders are emptied and restored, mostly so that a quorum remains. Faults hit while votes are renewed and members catch up. */
+export function foldersSuite(operated: Operated): OperatedSuite {
+  return operatedSuite(operated, {
+    name: `${operated.name}-folders`,
+    nodes: [3, 4, 5, 5],
+    durationMs: 25_000,
+    intensity: 0.4,
+    restsMs: [0, 0, 100, 500],
+    actions: {
+      ...commonActions,
+      lose: [losses.lose, 10],
+      roll: [losses.roll, 1],
+      adoptOne: [losses.adoptOne, 1],
+      rivalLog: [disturb.rivalLog, 2],
+      fallBehind: [disturb.fallBehind, 1],
+      stallDisk: [disturb.stallDisk, 1],
+      slowLink: [disturb.slowLink, 1],
     },
-    recoverQuorum: (_site, random, operator) => operator.recoverQuorum(random),
-    beginFrom: (_site, random, operator) => operator.beginFrom(random),
-    retire: (_site, _random, operator) => operator.retire(),
-  };
+    settings: { ...groupSettings, founders: [3, 3, 3, 5, 1], recklessness: [0, 0, 0.2] },
+  });
+}
+
+/** Most or all folders are lost, and the group begins again. Nodes of other histories run or return. */
+export function historiesSuite(operated: Operated): OperatedSuite {
   return operatedSuite(operated, {
     name: `${operated.name}-histories`,
-    nodes: [4, 4, 5],
-    durationMs: 30_000,
+    nodes: [3, 4, 4, 5],
+    durationMs: 35_000,
     restsMs: [0, 100, 500, 1_500],
-    actions,
-    mix: [...Object.keys(actions), "add", "add", "remove", "restartAll"],
-    settings: {
-      founders: [3, 3, 3, 1],
-      restoresMinority: seldom,
-      fewFounders: [1, 1, 1, 2, 3],
-      hasPeers: [false, true, true, true],
-      hasWitness: seldom,
-      sharesHost: seldom,
-      usesLeases: seldom,
-      callEveryMs: [250],
-      learnerShare: [0.3, 0.9],
-      snapshotEntries: [10_000, 10],
-      // Snapshots with large rows take seconds to send.
-      rowBytes: [4, 4, 2_000],
-      ...{ transfer: seldom, cutLink: seldom, fallBehind: seldom, stop: mostly, restartAll: mostly },
+    actions: {
+      ...commonActions,
+      loseMost: [losses.loseMost, 3],
+      restoreAll: [losses.restoreAll, 4],
+      recoverQuorum: [recoverQuorum, 1],
+      beginFrom: [beginFrom, 1],
+      stray: [stray, 2],
+      fallBehind: [disturb.fallBehind, 1],
     },
-    vary: withMinorities,
-    themes: {
-      everything: {},
-      members: { ...noRestores, ...noRecoveries },
-      witnesses: { ...noRestores, ...noRecoveries, founders: 3, hasWitness: true, rowBytes: 4 },
-      groups: { ...noRestores, ...noRecoveries, sharesHost: true, rowBytes: 4 },
-      restores: { ...noRecoveries, hasWitness: false, empty: false, rowBytes: 4 },
-      recoveries: {
-        ...noRestores,
-        ...noChanges,
-        sharesHost: false,
-        stop: true,
-        fallBehind: true,
-        snapshotEntries: 10,
-        rowBytes: 2_000,
-      },
+    settings: { ...groupSettings, recklessness: [0.2, 0.8] },
+  });
+}
+
+/** The same on hosts with several groups, which begin by the founders' records, are opened late, and are destroyed. */
+export function hostsSuite(operated: Operated): OperatedSuite {
+  return operatedSuite(operated, {
+    name: `${operated.name}-hosts`,
+    nodes: [3, 3, 4, 5],
+    durationMs: 25_000,
+    restsMs: [0, 100, 500, 1_500],
+    actions: {
+      ...commonActions,
+      newGroup: [losses.newGroup, 4],
+      reuseName: [losses.reuseName, 2],
+      roll: [losses.roll, 3],
+      loseMost: [losses.loseMost, 2],
+      restoreAll: [losses.restoreAll, 1],
+      adoptOne: [losses.adoptOne, 1],
+    },
+    settings: {
+      ...groupSettings,
+      groups: [2, 1],
+      founders: [3, 3, 3, 5, 1],
+      rowBytes: [4],
+      sharesHost: [false, true, true],
+      recklessness: [0, 0.2, 0.6],
     },
   });
 }
 
-function operatedSuite(operated: Operated, parts: Parts): Suite<OperatedNode, OperationCall> {
-  const { actions, mix, restsMs, themes, vary, settings, ...rest } = parts;
+function operatedSuite(operated: Operated, parts: Parts): OperatedSuite {
+  const { actions, restsMs, settings, invariants, intensity = 0.15, ...rest } = parts;
+  const mix = Object.entries(actions).flatMap(([name, [, times]]) => Array<string>(times).fill(name));
   /** By the list of nodes, which all processes of a world share. */
   const sites = new WeakMap<readonly NodeId[], Site>();
+  const byNode = new WeakMap<OperatedNode, Site>();
   return {
     ...rest,
-    settings: { ...settings, ...(themes && { theme: Object.keys(themes) }) },
+    settings: { ...settings, ...Object.fromEntries(Object.keys(actions).map((name) => [name, mostly])) },
     hints: true,
-    faults: ["loss", "duplicate", "reorder", "delay", "partition", "crash", "pause", "clock", "disk-slow"],
-    intensity: 0.15,
-    node: (host, nodes) => sites.get(nodes)!.start(host),
-    isChief: ({ member }) => member?.status().role === "leader",
-    // The operator checks each stop.
-    mayStop: () => true,
+    faults: [
+      "loss",
+      "duplicate",
+      "reorder",
+      "delay",
+      "partition",
+      "crash",
+      "coup",
+      "pause",
+      "clock",
+      "disk-slow",
+    ],
+    intensity,
+    async node(host, nodes) {
+      const node = await sites.get(nodes)!.start(host);
+      byNode.set(node, sites.get(nodes)!);
+      return node;
+    },
+    invariants: () => [
+      // The judges report their violations themselves.
+      { name: "groups can be observed", check: (node) => void byNode.get(node)!.observe(node) },
+      ...(invariants?.() ?? []),
+    ],
+    isChief: ({ members }) => members.values().next().value?.member.inspect().role === "leader",
     workload: {
       draw: (random) => ({
         op: pick(random, mix),
@@ -171,8 +201,7 @@ function operatedSuite(operated: Operated, parts: Parts): Suite<OperatedNode, Op
         machines: [],
         history,
         run(stage) {
-          const themed = { ...plan.settings, ...themes?.[String(plan.settings!.theme)] };
-          const site = new Site(stage, operated, { ...themed, ...vary?.(themed) }, history);
+          const site = new Site(stage, operated, plan.settings!, history);
           sites.set(stage.world.ids, site);
           return run(site, plan, actions);
         },
@@ -182,61 +211,36 @@ function operatedSuite(operated: Operated, parts: Parts): Suite<OperatedNode, Op
 }
 
 /** Takes the plan's actions one after another, under load. */
-async function run(site: Site, plan: Plan<OperationCall>, actions: Actions): Promise<void> {
-  const { world, stage, settings } = site;
-  const operator = new CarefulOperator(site);
+async function run(site: Site, plan: Plan<OperationCall>, actions: Parts["actions"]): Promise<void> {
+  const { world, stage, settings, groups } = site;
+  const losesFolders = "lose" in actions;
+  const random = world.random.fork("operator");
   const load = world.random.fork("load");
   const tick = (): void => {
-    operator.judgeStops();
-    site.call(pick(load, [...world.ids, ...site.leaders]), "write");
-    site.call(pick(load, world.ids), settings.usesLeases ? "lease" : "read");
+    // The third group is left alone, so that it goes quiet.
+    const group = pick(
+      load,
+      groups.filter((_, i) => i !== 2),
+    );
+    site.call(pick(load, [...world.ids, ...site.leaders(group)]), group, "write");
+    site.call(pick(load, world.ids), group, settings.usesLeases ? "lease" : "read");
+    const id = pick(load, world.ids);
+    if (losesFolders && mayBackUp(site, id)) site.copies.push(backUp(site, id));
     world.at(world.now + Number(settings.callEveryMs), tick);
   };
   world.at(0, tick);
-  await site.rest(2_000);
-  await operator.settle();
+  if (losesFolders && random.float() < 0.5) await losses.ambush(site, random, site.group);
+  await site.rest(1_000);
+  await site.settle(site.group);
+  if (losesFolders && random.float() < 0.6) await grow(site, random, site.group);
   for (const step of plan.steps) {
     if (step.do !== "call" || settings[step.call.op] === false) continue;
     if (world.now >= plan.durationMs || stage.stop()) break;
-    await actions[step.call.op]!(site, seededRandom(step.call.seed), operator);
+    const draws = seededRandom(step.call.seed);
+    await actions[step.call.op]![0](site, draws, pick(draws, groups));
     await site.rest(step.call.restMs);
+    if (draws.float() < 0.6) await losses.rescue(site, draws);
   }
   if (plan.livenessMs === 0) stage.skipProgress("no-second-phase");
-  else await recover(site, operator, plan.livenessMs);
-}
-
-/** Once the faults end, the group must have a leader, and each full member must write and read. */
-async function recover(site: Site, operator: CarefulOperator, withinMs: number): Promise<void> {
-  const { world, stage } = site;
-  const random = world.random.fork("recovery");
-  for (const repair of site.repairs) repair();
-  world.onStep(undefined);
-  stage.heal(world.ids);
-  // Nodes of earlier histories get time to reach the current one.
-  await site.rest(2_000);
-  await operator.retire();
-  const endMs = world.now + withinMs;
-  let wrong = "";
-  while (world.now < endMs && !stage.stop()) {
-    for (const id of world.ids) world.start(id);
-    await site.rest(300);
-    const settled = await operator.settle();
-    wrong = "the group has no leader that can commit";
-    if (settled === undefined) continue;
-    wrong = "a restored node has neither caught up nor stopped";
-    if (operator.isRestoring) continue;
-    await operator.mend(settled, random);
-    const silent: NodeId[] = [];
-    for (const id of settled.members.all.filter((id) => !settled.members.isWitness(id))) {
-      const isAnswered = await site.ask(id, async (member, wait) => {
-        for (const op of ["write", "read"] as const)
-          if (!(await site.perform(id, member, op, wait))) throw new Error(`no answer to a ${op}`);
-      });
-      if (!isAnswered) silent.push(id);
-    }
-    if (silent.length === 0) return;
-    wrong = `no answer from ${silent.join(", ")}`;
-  }
-  const nodes = world.ids.map((id) => JSON.stringify(site.member(id)?.status()) ?? `${id} is down`);
-  stage.violate("no progress", [wrong, ...nodes].join("\n"));
+  else await checkProgress(site, plan.livenessMs);
 }

@@ -1,0 +1,5 @@
+import { foldersSuite, type OperatedSuite } from "../test/support/contract/operations/suites.ts";
+import { operated } from "./raft-histories.suite.ts";
+
+/** Raft with folders that are emptied and restored. */
+export const suite: OperatedSuite = foldersSuite(operated);

@@ -1,0 +1,5 @@
+import { foldersSuite, type OperatedSuite } from "@coterie/raft/test/contract";
+import { operated } from "./zab-histories.suite.ts";
+
+/** Zab with folders that are emptied and restored. */
+export const suite: OperatedSuite = foldersSuite(operated);

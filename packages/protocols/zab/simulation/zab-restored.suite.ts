@@ -1,6 +1,0 @@
-import { type RegistersMember, restoredSuite } from "@coterie/raft/test/contract";
-import type { RegisterCall, Suite } from "@coterie/simulation";
-import { tried } from "./zab.suite.ts";
-
-/** Zab with members that are restored from backups. */
-export const suite: Suite<RegistersMember, RegisterCall> = restoredSuite(tried);
