@@ -144,13 +144,14 @@ export class FirstState {
    * election gets a snapshot instead of the first entry. Throws like `adopt`.
    */
   async yieldTo(snapshot: ReadableSnapshot): Promise<void> {
-    const { index, term, fileFormat } = snapshot.meta;
-    // Each election adds at most one entry, so a group with more entries is in use.
+    const { index, term, fileFormat, configuration } = snapshot.meta;
+    // Each election adds at most one entry, and listing a voter's mark two. So a group with more entries is in use.
     const elections = term / (this.#parts.termStep ?? 1);
-    if (!this.#mayHaveData || index > elections || fileFormat !== undefined) return;
+    const listings = configuration?.renews === 0 ? 2 * configuration.voters.length : 0;
+    if (!this.#mayHaveData || index > elections + listings || fileFormat !== undefined) return;
     const [own, theirs] = [await this.#measure(), await snapshot.sum()];
     if (own !== undefined && isSameSum(own, theirs)) return;
-    if (index === 1) this.#refuseLarger(own, theirs.bytes);
+    if (index <= 1 + listings) this.#refuseLarger(own, theirs.bytes);
     await this.#save(own, positionOf(snapshot.meta));
   }
 

@@ -133,12 +133,12 @@ test("a closed member rejects new calls and those that were waiting", async (t) 
   await t.throwsAsync(member.read(null), { instanceOf: StoppedError });
 });
 
-test("a folder of a group with other voters is refused", async (t) => {
+test("a group that has begun keeps its voters, whatever list a later start passes", async (t) => {
   await using group = await Group.start(1);
+  await group.get("a").propose({ add: 1 });
   await group.stopOne("a");
-  await t.throwsAsync(group.startOne("a", ["a", "x", "y"]), { instanceOf: GroupStateError });
-  await group.startOne("a");
-  t.is(await group.get("a").propose({ add: 2 }), 2);
+  await group.startOne("a", ["a", "x", "y"]);
+  t.is(await group.get("a").propose({ add: 2 }), 3);
 });
 
 test.serial(
