@@ -26,7 +26,7 @@ export class MemberState<Body extends { $case: string; value: unknown }, Own> ex
     if (!options.marksFolder) return;
     const { folder: stored } = HardState.decode(recovered.state ?? new Uint8Array());
     const hasNewMark = stored?.mark !== this.folder.mark;
-    if (hasNewMark || stored?.restoredAt !== this.folder.restoredAt) this.persistence.stateChanged();
+    if (hasNewMark || stored?.isRecovered) this.persistence.stateChanged();
     startFounding(this, recovered.state === null, hasNewMark);
   }
 

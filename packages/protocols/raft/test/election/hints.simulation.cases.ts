@@ -110,7 +110,7 @@ test.serial("followers far from each other do not split their votes after a hint
 });
 
 test.serial(
-  "a new group begins soon after its last voter, which has dropped all earlier greetings",
+  "a new group begins soon after its last voter, which has dropped all earlier roll calls",
   async (t) => {
     const start = async (host, ids) => {
       await sleep(host.clock, 50 * ids.indexOf(host.id));

@@ -3,7 +3,7 @@ import { type Command, Registers } from "@coterie/log-engine/contract";
 import { NodeHealth } from "@coterie/node-kit";
 import { World } from "@coterie/simulation";
 import test from "ava";
-import { createRaft, createRaftGroups } from "../../src/index.ts";
+import { createRaft, createRaftGroups, recoverQuorum } from "../../src/index.ts";
 import type { RegistersMember as Member } from "../support/contract/calls.ts";
 import { testOldCopies } from "../support/old-copies.ts";
 import { smallJournal } from "../support/small-journal.ts";
@@ -268,6 +268,35 @@ test("a member that has a snapshot but has lost its journal does not vote", asyn
   t.is(group.leader, undefined, "the write is on the third disk only");
   world.start(leader);
   t.is(await group.get(await group.lead(), "acknowledged"), 1);
+});
+
+test("a recovery works on a copy, but a later copy of that folder waits", async (t) => {
+  let recovers = false;
+  const world = new World({
+    seed: 1,
+    nodes: 3,
+    async start(host, voters) {
+      const recovery = { group: "g", id: host.id, voters: ["n1", "n2"], acceptLoss: true };
+      if (recovers && host.id === "n1") await recoverQuorum(host.disk, recovery);
+      return createRaft(host, { ...smallJournal, group: "g", voters, stateMachine: new Registers() });
+    },
+  });
+  const put = () => world.call("n1", (member) => member.propose({ key: "k", value: 1 }));
+  await put();
+  for (const id of world.ids) world.crash(id);
+  world.restore("n1", world.backUp("n1"));
+  recovers = true;
+  world.start("n1");
+  await world.runFor(3_000);
+  recovers = false;
+  const beforeAnyElection = world.backUp("n1");
+  world.start("n2");
+  t.true(await put());
+  for (const id of ["n1", "n2"]) world.crash(id);
+  world.restore("n1", beforeAnyElection);
+  world.wipe("n2");
+  for (const id of ["n1", "n2"]) world.start(id);
+  await t.throwsAsync(put(), { message: /adoptFolder/ });
 });
 
 testOldCopies("Raft", createRaft, createRaftGroups);

@@ -1,7 +1,6 @@
 import test from "ava";
 import {
   createRaft,
-  GroupStateError,
   MembersChangeError,
   NotLeaderError,
   StoppedError,

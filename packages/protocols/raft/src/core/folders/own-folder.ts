@@ -38,8 +38,9 @@ export function openFolder(
   const hasEntries = recovered.log.lastIndex > 0;
   if (recovered.state === null && !hasEntries) return { ...fresh, mark: founding?.mark ?? drawn };
   const found = stored.folder ?? folderOfBirth(stored, fresh);
+  const isRecovered = stored.folder ? stored.folder.isRecovered : isJustRecovered(recovered, stored.term);
+  if (isRecovered) return { ...found, restoredAt, isRecovered: undefined };
   if (found.restoredAt === restoredAt) return found;
-  if (isJustRecovered(recovered, stored.term)) return { ...found, restoredAt };
   return { ...fresh, isCopy: hasEntries || !isAdopted, isAdopted: hasEntries && isAdopted };
 }
 

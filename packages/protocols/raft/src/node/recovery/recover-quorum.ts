@@ -148,7 +148,7 @@ function forced(
     stored.charter?.charter?.groupId === (groupId ?? stored.charter?.charter?.groupId)
       ? stored.charter
       : undefined;
-  const folder = { ...own, isCopy: false, isAdopted: false };
+  const folder = { ...own, isCopy: false, isAdopted: false, isRecovered: true };
   const hardState = HardState.encode({ term, vote: "", groupId, charter, folder });
   return [
     { record: { $case: "state", value: hardState.finish() } },
