@@ -246,7 +246,9 @@ export abstract class LeaderCore<
     if (s.progress.get(from)?.state === "replicate") s.progress.get(from)!.becomeProbe();
     const refusal = asks || kind === "leader" ? report(s, false) : here && this.refusal(body, here);
     if (refusal) s.send(from, refusal);
-    s.ask({ type: "disagreement", with: from, ...verdict });
+    // Adopted folders enter their new history one after the other, which is no reason for a warning.
+    const isAdopting = s.folder.isAdopted || standing === Standing.ADOPTED;
+    if (verdict.stops || !isAdopting) s.ask({ type: "disagreement", with: from, ...verdict });
     if (no !== undefined) this.handleMessage(from, s.term, no);
   }
 

@@ -6,6 +6,7 @@ import test from "ava";
 import { createRaft, createRaftGroups, recoverQuorum } from "../../src/index.ts";
 import type { RegistersMember as Member } from "../support/contract/calls.ts";
 import { testOldCopies } from "../support/old-copies.ts";
+import { link } from "../support/placement-scene.ts";
 import { smallJournal } from "../support/small-journal.ts";
 
 /** Members without faults, in virtual time. */
@@ -162,6 +163,18 @@ test("a group whose folders were all restored and adopted continues with the lat
     for (const id of world.ids.slice(0, (nodes - 1) / 2)) world.crash(id);
     t.is(await group.get(await group.lead(), "new"), 1, "all of them count again");
   }
+});
+
+test("an adoption does not warn of two histories", async (t) => {
+  const group = new Group(5);
+  await group.put(await group.lead(), "early");
+  for (const far of group.world.ids) {
+    group.world.network.remodel([far, group.beside(far)[0]!], link({ mbit: 100, rttMs: 300 }));
+    group.adoptAll();
+    t.true(await group.put(await group.lead(), "later"));
+    await group.world.runFor(1_000);
+  }
+  t.notRegex(JSON.stringify(group.world.warnings), /different histories/);
 });
 
 test("if a majority of the folders was restored, the group waits for the operator", async (t) => {

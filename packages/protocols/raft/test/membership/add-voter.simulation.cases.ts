@@ -1,3 +1,5 @@
+import { Registers } from "@coterie/log-engine/contract";
+import { World } from "@coterie/simulation";
 import test from "ava";
 import { createRaft, createRaftGroups } from "../../src/index.ts";
 import { filtered, founded, inGroups, slowSnapshots, testAddVoter } from "../support/add-voter.ts";
@@ -11,6 +13,32 @@ testRemoveVoter("Raft", createRaft);
 testRemoveVoter("Raft groups", inGroups(createRaftGroups));
 testFollowing("Raft", createRaft);
 testFollowing("Raft groups", inGroups(createRaftGroups));
+
+for (const force of [false, true])
+  test(`a new voter has its vote at once, although another voter has just died (force: ${force})`, async (t) => {
+    const world = new World({
+      seed: 1,
+      nodes: ["a", "b", "c", "d"],
+      start: (host) =>
+        createRaft(host, {
+          group: "registers",
+          stateMachine: new Registers(),
+          voters: host.id === "d" ? [] : ["a", "b", "c"],
+        }),
+    });
+    const leader = () => world.ids.find((id) => world.node(id)?.status().role === "leader");
+    await world.until(leader, 10_000);
+    await world.runFor(500);
+    world.crash(leader() === "a" ? "b" : "a");
+    const member = world.node(leader());
+    let isWritten = false;
+    member
+      .changeMembers({ voters: world.ids }, { force })
+      .then(() => member.propose({ key: "k", value: 1 }))
+      .then(() => (isWritten = true));
+    await world.runFor(5_000);
+    t.true(isWritten);
+  });
 
 /** n2 needs a snapshot that takes about half a minute. */
 async function large(settings = {}) {

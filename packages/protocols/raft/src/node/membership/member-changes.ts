@@ -121,7 +121,7 @@ export class Membership {
     for (const { id } of [...wanted.voters, ...wanted.learners])
       if (addresses[id] && id !== self) connect(id, addresses[id]);
     const deadline = this.#deadline(wait);
-    if (!wait.force || !this.#reach(wanted).isPossible) await this.#demandReach(wanted, wait);
+    if (!wait.force || !this.#isReached(this.#reach(wanted), true, 0)) await this.#demandReach(wanted, wait);
     // The caller cannot foresee the leader's own changes, so they delay this one instead of refusing it.
     while (this.#isRenewing && clock.now() < deadline) await this.#pause(wait.signal);
     const result = core.changeMembers(wanted, clock.now());
@@ -132,6 +132,12 @@ export class Membership {
   #reach({ voters, commitQuorum = this.current.commitQuorum }: WantedMembers): Reach {
     const { core, clock } = this.#parts;
     return core.reach({ voters, ...(commitQuorum ? { commitQuorum } : {}) }, clock.now());
+  }
+
+  /** A new voter that has not answered would have no vote, which matters if another voter has just died. So it gets some time. */
+  #isReached({ isEnough, isPossible, never }: Reach, force: boolean | undefined, waitedMs: number): boolean {
+    const unheard = never.filter((id) => !this.current.isVoter(id));
+    return (force ? isPossible : isEnough) && unheard.every((id) => waitedMs >= this.#parts.timeoutFor(id));
   }
 
   get #isRenewing(): boolean {
@@ -177,13 +183,14 @@ export class Membership {
     while (core.inspection.role === "leader") {
       const now = clock.now();
       const reach = this.#reach(wanted);
-      const { isEnough, isPossible, silent, never, unconfirmed } = reach;
-      if (force ? isPossible : isEnough) return;
+      const { silent, never, unconfirmed } = reach;
       const patienceMs =
         never.length > 0 || unconfirmed
           ? timeoutMs / 2
           : Math.min(timeoutMs / 2, 2 * Math.max(...[core.inspection.id, ...silent].map(timeoutFor)));
-      if (now - began >= patienceMs) throw this.#refusal("unreachable", undefined, describeReach(reach));
+      const isOver = now - began >= patienceMs;
+      if (this.#isReached(reach, force, isOver ? Number.POSITIVE_INFINITY : now - began)) return;
+      if (isOver) throw this.#refusal("unreachable", undefined, describeReach(reach));
       // Also probe nodes that only responded during an earlier change: they are not members, so nothing else contacts them.
       core.probe([...silent, ...never], now);
       touch();
