@@ -484,7 +484,7 @@ test("each machine is replaced in turn while another cluster inherits its addres
   t.deepEqual(await nodes.n3.ask("tags"), ids);
   t.is(await nodes.n3.ask("propose", "third"), "first");
   t.false(await nodes.n3.ask("isFounder"));
-  t.regex(cluster.output, /cluster production .*cluster staging/);
+  t.regex(cluster.output, /cluster production\b.*cluster staging/);
   t.notRegex(cluster.output, /keepAll/);
 });
 

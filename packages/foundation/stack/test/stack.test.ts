@@ -153,6 +153,7 @@ test("wrong options and a repeated name of a group are refused", async (t) => {
 test("a founder passes no voters once it has voted, and a join obeys its timeout", async (t) => {
   const given = [];
   const group = {
+    on() {},
     addVoter: async () => {},
     status: () => ({ leader: "n1", voters: ["n1"], learners: [] }),
   };
@@ -187,7 +188,8 @@ test("a group without a stored list of founders opens without voters, and is ref
   const open = (name, voters) =>
     world.call("n1", async ({ host, rpc }) => {
       await (await openAtomicFile(host.disk, `raft/${name}/journal`)).replace(new Uint8Array(1));
-      const part = (one) => one.group(name, async (given) => ({ given, status: () => ({ voters }) }));
+      const part = (one) =>
+        one.group(name, async (given) => ({ given, on() {}, status: () => ({ voters }) }));
       await using stack = await createStack(host, {
         name: "app",
         rpc,
@@ -216,6 +218,7 @@ function fakeGroup(status = {}) {
   };
   const group = {
     closings: 0,
+    on() {},
     addVoter: call,
     removeVoter: call,
     barrier: call,

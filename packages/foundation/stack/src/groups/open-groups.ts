@@ -10,6 +10,7 @@ export interface Group {
   addVoter(id: NodeId, address?: string, wait?: Wait): Promise<void>;
   removeVoter(id: NodeId, wait?: Wait): Promise<void>;
   barrier(wait?: Wait): Promise<void>;
+  on(event: "lost-disk", listener: () => void): unknown;
   destroy?(): Promise<void>;
   status(): {
     readonly leader: NodeId | null;
@@ -54,6 +55,12 @@ export class OpenGroups implements Groups {
   }
 
   add(name: string, group: Group): void {
+    // Without a listener, the protocol would report an error.
+    group.on("lost-disk", () =>
+      this.#link.host.warn(
+        `This node has lost its data of group "${name}". It is ready once it has its vote back.`,
+      ),
+    );
     this.#open.set(name, group);
   }
 
