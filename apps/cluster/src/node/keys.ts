@@ -81,7 +81,7 @@ export async function openKeys(
   );
   let migration: StoreMigration | undefined;
   const open: OpenLog = async (on, { group, stateMachine }) => {
-    const options = { voters, needsAllFounders: node.needsAllFounders, pendingBytesMax, uncommittedBytesMax };
+    const options = { voters, pendingBytesMax, uncommittedBytesMax };
     const first = (): Promise<Consensus<Command, Result, Query, Result>> => {
       migration = new StoreMigration(machines[0]!, stateMachine as DrivenStore);
       // `StoreMigration` accepts the store's commands as well as its own commands.
@@ -94,7 +94,9 @@ export async function openKeys(
         stateMachine: driven,
       });
     };
-    const log = group === groupName ? await first() : await others!.open(group, { ...options, stateMachine });
+    const other = async (): Promise<Consensus<Command, Result, Query, Result>> =>
+      others!.open(group, { ...options, ...(await node.founding(voters)), stateMachine });
+    const log = await (group === groupName ? first() : other());
     node.groups.set(group, log);
     logEvents(group, log, logger);
     return log;

@@ -31,10 +31,7 @@ export async function startNode(
   const host = await hostOptionsOf(settings, metrics.synced);
   const replicated = [settings.consensus, `${settings.consensus}-groups`];
   const options = { host, group: groupName, replicated, command: "coterie", signal };
-  return RunningNode.start(options, async (node) => {
-    const voters = await node.founders(settings.voters);
-    await openParts(node, { ...settings, voters }, logger, metrics, extension);
-  });
+  return RunningNode.start(options, (node) => openParts(node, settings, logger, metrics, extension));
 }
 
 /** Opens the protocols on the host. Each part only uses the parts above it. Parts close in reverse order. */

@@ -32,8 +32,19 @@ withFolders("damaged data is durably deleted before the marker of the deletion",
   const syncs = await realSyncs(directory, run);
   t.deepEqual(
     syncs.filter((sync) => /^(raft|cluster)/.test(sync)),
-    ["raft: ", "cluster: "],
+    ["raft: ", "cluster: discarded discarding", "cluster: discarded"],
   );
+});
+
+test("a sole founder that has deleted its data begins no group, also after a restart", async (t) => {
+  const host = { id: "a", listen: "tcp://127.0.0.1:*", directory: temporaryFolder(t) };
+  const founders = async () => {
+    await using node = await RunningNode.start({ host, replicated: [] }, async () => {});
+    return (await node.founding(["a"])).voters;
+  };
+  t.deepEqual(await founders(), ["a"]);
+  await new Marker("cluster", "discarding").set(fileDisk(host.directory));
+  t.deepEqual([await founders(), await founders()], [[], []]);
 });
 
 test("a recovery marks the folder's format before it changes a group", async (t) => {

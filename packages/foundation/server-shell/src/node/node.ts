@@ -15,6 +15,8 @@ import { warnInOperatorWords } from "./operator-words.ts";
 import { recovering } from "./recovery.ts";
 
 const discarding: Marker = new Marker("cluster", "discarding");
+/** Stays once damaged data was deleted, because other nodes had it. */
+const discarded: Marker = new Marker("cluster", "discarded");
 
 export interface NodeOptions {
   readonly host: HostOptions;
@@ -35,13 +37,10 @@ export class RunningNode implements AsyncDisposable {
   readonly host: Host;
   /** The groups that other nodes may ask about. `logs` adds to them. */
   readonly groups: Map<string, Group> = new Map();
-  /** The option of this name for each of the node's groups. */
-  readonly needsAllFounders: boolean;
+  readonly #needsAllFounders: boolean;
   readonly #options: NodeOptions;
   readonly #rpc: Rpc;
   readonly #parts: PartStack = new PartStack();
-  /** Set from the deletion of damaged data until the first group has a new log. */
-  #isDiscarded = false;
   #closed: Promise<void> | undefined;
 
   /**
@@ -63,7 +62,6 @@ export class RunningNode implements AsyncDisposable {
           );
         if (await discarding.isSet(disk)) await node.#discard();
         await openParts(node);
-        await node.#endDiscard();
         return node;
       } catch (error) {
         await using _node = node;
@@ -79,7 +77,7 @@ export class RunningNode implements AsyncDisposable {
   private constructor(host: Host, options: NodeOptions, needsAllFounders: boolean) {
     warnInOperatorWords(host, options.command);
     this.host = host;
-    this.needsAllFounders = needsAllFounders;
+    this.#needsAllFounders = needsAllFounders;
     this.#options = options;
     this.#rpc = openCalls(host);
     serveGroups(this.#rpc, this.groups);
@@ -88,23 +86,27 @@ export class RunningNode implements AsyncDisposable {
   /** Wraps a function such as `createRaft`, so that the node knows the groups that it opens, and says how they begin. */
   logs<Open extends OpenLog>(open: Open): Open {
     return (async (host: Host, options: { readonly group: string; readonly voters?: readonly string[] }) => {
-      const isFirst = options.group === this.#options.group;
-      const { needsAllFounders } = this;
-      const joins = isFirst && options.voters && { voters: await this.founders(options.voters) };
-      const group = (await open(host, { ...options, needsAllFounders, ...joins } as never)) as Group;
+      const founding = await this.founding(options.voters ?? []);
+      const group = (await open(host, { ...options, ...founding } as never)) as Group;
       this.groups.set(options.group, group);
-      if (isFirst) await this.#endDiscard();
       return group;
     }) as OpenLog as Open;
   }
 
-  /**
-   * Returns the initial voters of this node's groups. The only founder may have no peers to ask. If its cluster has grown and it has lost
-   * its data, it must not begin a second log, so it gets no voters, like a node that joins.
-   */
-  async founders(voters: readonly string[]): Promise<readonly string[]> {
-    if (voters.join() !== this.host.id) return voters;
-    return this.#isDiscarded || !(await this.host.beginCluster!()) ? [] : voters;
+  /** The options with which a group of these founders begins. */
+  async founding(
+    voters: readonly string[],
+  ): Promise<{ voters: readonly string[]; needsAllFounders: boolean }> {
+    const joins = voters.join() === this.host.id && !(await this.#mayFoundAlone());
+    return { voters: joins ? [] : voters, needsAllFounders: this.#needsAllFounders };
+  }
+
+  /** The only founder may have no peers to ask. If its cluster has grown and it has lost its data, it must not begin a second log. */
+  async #mayFoundAlone(): Promise<boolean> {
+    const { host } = this;
+    // A copied or recovered folder has not founded its cluster, but may be its only voter.
+    if (this.groups.get(this.#options.group)?.status().voters.join() === host.id) return true;
+    return !(await discarded.isSet(host.disk)) && host.beginCluster!();
   }
 
   /** Closes a part with the node. */
@@ -146,13 +148,9 @@ export class RunningNode implements AsyncDisposable {
     for (const folder of replicated) await rm(join(host.directory, folder), { recursive: true, force: true });
     for (const parent of new Set(replicated.map((path) => posix.dirname(path))))
       await disk.syncFolder(parent === "." ? "" : parent);
-    this.#isDiscarded = true;
+    await discarded.set(disk);
+    await discarding.clear(disk);
     this.host.warn(`Node ${id} has deleted its damaged data, and fetches a good copy from the other nodes.`);
-  }
-
-  async #endDiscard(): Promise<void> {
-    if (this.#isDiscarded) await discarding.clear(this.host.disk);
-    this.#isDiscarded = false;
   }
 
   /** Closes every part even if one of them throws. */
