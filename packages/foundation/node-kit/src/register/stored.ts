@@ -1,4 +1,5 @@
 import type { NodeId } from "@coterie/ports";
+import { hash as hash32 } from "../random.ts";
 
 /** The marks of some hosts, at a time when none of them knew a name other than the excluded ones. */
 export interface FoundersRecord {
@@ -157,14 +158,7 @@ export function folderOf(name: string): string {
   return name.slice(0, Math.max(0, name.indexOf("/")));
 }
 
-/** 53 bits (cyrb53). Hashes are stored, so they must never change. A collision only makes a group need all its voters. */
+/** 53 bits. Hashes are stored, so they must never change. A collision only makes a group need all its voters. */
 export function hashOf(name: string): number {
-  let [a, b] = [0xdeadbeef, 0x41c6ce57];
-  for (let i = 0; i < name.length; i++) {
-    a = Math.imul(a ^ name.charCodeAt(i), 2654435761);
-    b = Math.imul(b ^ name.charCodeAt(i), 1597334677);
-  }
-  a = Math.imul(a ^ (a >>> 16), 2246822507) ^ Math.imul(b ^ (b >>> 13), 3266489909);
-  b = Math.imul(b ^ (b >>> 16), 2246822507) ^ Math.imul(a ^ (a >>> 13), 3266489909);
-  return 2 ** 32 * (b & 0x1fffff) + (a >>> 0);
+  return 2 ** 32 * (hash32(name, 1) >>> 11) + hash32(name, 2);
 }
