@@ -3,6 +3,7 @@ import {
   anyFolder,
   type Change,
   cut,
+  empty,
   has,
   isLater,
   type Log,
@@ -120,6 +121,7 @@ function isStranger(g: Group, node: Node, theirs: Log): boolean {
 export function onAsk(g: Group, node: Node, request: Message): Message | undefined {
   const [own, theirs] = [g.logOf(node), g.logs.at(request.log)];
   if (request.term < node.term || (request.log && isStranger(g, node, theirs))) return;
+  if (own !== empty && own.history !== theirs.history && g.is("no vote counts across charters")) return;
   g.enterTerm(node, request.term);
   const mayLend = g.scene.paxos && theirs.history === own.history;
   const isAhead = isLater(own, theirs) && !(theirs.isRecovered && !own.isRecovered);

@@ -78,6 +78,7 @@ export type Planted =
   | "a leaving voter never campaigns"
   | "a candidate leads after it has borrowed other members"
   | "an id binds before a commit"
+  | "no vote counts across charters"
   | "one entry replaces a mark"
   | "a change does not wait for a quorum"
   | "no change is joint"

@@ -97,6 +97,7 @@ const plantedScenes: Record<Planted, Partial<Scene>> = {
   "peers are asked once": { ...growing, faults: 2 },
   "a new mark keeps the promise": { faults: 1, terms: 1, wayOut },
   "an id binds before a commit": { start: "records", progress },
+  "no vote counts across charters": { start: "records", rounds: 1, progress },
   "an emptied folder does not need all founders": { start: "majority", faults: 1 },
   "any adopted log wins": adopted,
   "an adoption needs equal ids": { ...adopted, wayOut },
