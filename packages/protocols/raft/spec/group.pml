@@ -1,5 +1,5 @@
 /*
- * A Raft group whose members lose their disks, return from backups, are replaced, and are recovered by force. See README.md.
+ * A Raft group whose folders are emptied, restored, adopted and recovered by force, and whose voters change. See README.md.
  *
  * Each `inline` that begins with `when` is a step of the protocol. The search takes the steps in every order. The replay takes
  * those that the real code took, and fails if a `when` is false. Each NO_... switch takes one rule out.
@@ -7,12 +7,25 @@
 #include "steps.pml"
 
 #ifdef REPLAY
-#define NODES   4
-#define ENTRIES 250
-#define TERM    int
+#define NODES    4
+#define ENTRIES  200
+#define CHARTERS 60
+#define WIDE     int
 #else
-#define TERM    byte
+#define WIDE     byte
 #endif
+
+/* ---- Marks ---- */
+
+/* A node's folders have the marks 1, 2, ... A list of voters is a number with five bits for each node: its mark, or 0. */
+#define MARK(list, n)      ((list) >> 5 * (n) & 31)
+#define LISTING(n, mark)   ((mark) << 5 * (n))
+#define UNHEARD            31  /* the mark of a voter for which no folder counts */
+/* The set of the nodes m for which P(m, a, b) holds. */
+#define THOSE(P, a, b)     (P(0, a, b) | P(1, a, b) << 1 | P(2, a, b) << 2 | P(3, a, b) << 3)
+#define IS_VOTER(m, list, unused) (MARK(list, m) != 0)
+#define IDS(list)          THOSE(IS_VOTER, list, 0)
+#define ONES(ids)          (IN(0, ids) | IN(1, ids) << 5 | IN(2, ids) << 10 | IN(3, ids) << 15)  /* lists the first folders */
 
 /* ---- State ---- */
 
@@ -21,285 +34,315 @@
 #define ELECTED   2  /* a leader that has not committed an entry yet */
 #define LEADER    3
 
-#define NEW       0  /* the disk was empty, and the voters have not confirmed it */
-#define CONFIRMED 1
-#define RESTORED  2  /* the disk is from a backup */
-#define COMPARED  3  /* restored, and knows how far the next leader's log must go */
+/* A charter begins a history, and its number is the history's id. */
+byte charters;
+int marksOf[CHARTERS + 1];
+byte founders[CHARTERS + 1];                        /* the nodes that it lists */
+byte promisers[CHARTERS + 1];                       /* who has promised it, even if that folder is lost */
+byte baseOf[CHARTERS + 1];                          /* the log that an adoption continues; 0 for a founding */
+bool isLed[CHARTERS + 1];
 
 /* All entries that ever existed form a tree, and a log is the number of its last entry. The empty log is 0. */
 #define WORDS (ENTRIES / 8 + 1)
-byte entries, latestConfig;
+byte entries;
 byte path[(ENTRIES + 1) * WORDS];                   /* the set of the entry and those before it */
-TERM termOf[ENTRIES + 1];
-TERM recoveryOf[ENTRIES + 1];                       /* the term of the last recovery up to the entry */
-TERM committedIn[ENTRIES + 1];                      /* the term in which it was first committed, or 0 */
-byte indexOf[ENTRIES + 1];
-byte listOf[ENTRIES + 1];                           /* the fingerprint of the first voters */
-byte configOf[ENTRIES + 1];                         /* the last configuration up to the entry; 0 for the first voters */
-byte voters[ENTRIES + 1], outgoing[ENTRIES + 1];    /* of a configuration; `outgoing` is empty unless it is joint */
-byte acks[ENTRIES + 1];                             /* who has acknowledged it, even if that node has forgotten it */
+WIDE termOf[ENTRIES + 1];
+WIDE recoveryOf[ENTRIES + 1];                       /* the term of the last recovery up to the entry */
+WIDE committedIn[ENTRIES + 1];                      /* the term in which its own history first committed it, or 0 */
+byte indexOf[ENTRIES + 1], historyOf[ENTRIES + 1];
+byte configOf[ENTRIES + 1];                         /* the last configuration up to the entry; 0 for the charter */
+int voters[ENTRIES + 1], outgoing[ENTRIES + 1];     /* of that configuration; `outgoing` is 0 unless it is joint */
+byte voterIds[ENTRIES + 1], outgoingIds[ENTRIES + 1];
+byte everVoted[ENTRIES + 1];                        /* the voters of all configurations up to the entry */
+WIDE acks[(ENTRIES + 1) * 4];                       /* for each node, the set of its folders that have acknowledged it */
 
-TERM term[NODES], highestTerm, latestRecovery;
-byte role[NODES], status[NODES], last[NODES], hasVoted[NODES];
+WIDE term[NODES], highestTerm, latestRecovery;
+byte mark[NODES], role[NODES], last[NODES], history[NODES], charter[NODES];
 byte first[NODES];                                  /* the voters in the node's options; empty for a node that joins */
-byte votes[NODES];                                  /* who has voted for this candidate */
-byte disk[NODES];                                   /* the identity of the node's disk: 1, 2, ... */
-byte marks[NODES * NODES];
-byte welcomes[NODES];                               /* who has stored the identity of this new disk */
-byte floors[NODES * NODES];
-byte applied[NODES];                                /* the last configuration that the node has applied */
+byte votes[NODES], outgoingVotes[NODES];            /* the listed folders that have voted for this candidate */
+byte agreed[NODES];                                 /* the peers that may have agreed to the node's latest question */
+bool hasVoted[NODES], isPromised[NODES], isOpen[NODES], isAdopted[NODES];
+bool askedLast[NODES];                              /* that question began after all voters had promised */
+bool wasListed[NODES];                              /* a configuration in its log has listed this folder */
+bool isBound[NODES];                                /* it knows of a commit, and keeps to its history */
 
-/* For a restored node: the entries that existed before, and a summary of the others' reports. */
-byte before[NODES], reporters[NODES], sure[NODES], furthest[NODES], newest[NODES];
-TERM reportedTerm[NODES];
+/* The history that has committed, unless it is lost or the operator has ended it. */
+byte current;
 
-hidden byte x, oneLeaderPerTerm, leaderHasCommittedEntries, committedEntriesStay, oneHistory;
-hidden int laterTerm;
+hidden byte x, k, oneLeaderPerTerm, leaderHasCommittedEntries, committedEntriesStay, oneHistory, termsKeepGrowing;
+hidden int list, oldList;
 
-#define MARK(n, of)       marks[(n) * NODES + (of)]  /* the identity that n has stored for a node; 0 for none */
-#define FLOOR(n, from)    floors[(n) * NODES + (from)]  /* the entry that a welcome of the new disk n names */
-#define HOLDS(log, e)     ((e) == 0 || (path[(log) * WORDS + (e) / 8] >> ((e) % 8) & 1))
-#define COMMITTED(e)      ((e) == 0 || committedIn[e] != 0)
-#define CURRENT(e)        (recoveryOf[e] == latestRecovery)  /* a recovery ends the promises of the group before it */
-#define OWED(e, t)        (COMMITTED(e) && CURRENT(e) && committedIn[e] <= t)  /* a leader of term t must have it */
-#define AS_FAR(a, b)      (termOf[a] > termOf[b] || (termOf[a] == termOf[b] && indexOf[a] >= indexOf[b]))
-#define CONFIG(n)         configOf[last[n]]
-#define LIST(n)           (first[n] != 0 -> first[n] : listOf[CONFIG(n)])
-#define VOTERS(n, c)      ((c) == 0 -> first[n] : voters[c])
-#define EVERY_VOTER(n, c) (VOTERS(n, c) | outgoing[c])
-#define QUORUM(s, n, c)   (MAJORITY(s, VOTERS(n, c)) && (outgoing[c] == 0 || MAJORITY(s, outgoing[c])))
+#define HOLDS(log, e) ((e) == 0 || (path[(log) * WORDS + (e) / 8] >> ((e) % 8) & 1))
+#define COMMITTED(e)  ((e) == 0 || committedIn[e] != 0)
+#define AS_FAR(a, b)  (termOf[a] > termOf[b] || (termOf[a] == termOf[b] && indexOf[a] >= indexOf[b]))
+/* The promises are about the entries of one history. A recovery ends those of the group before it. */
+#define CURRENT(e)    (recoveryOf[e] == latestRecovery)
+#define OF(e, h)      (historyOf[e] == (h) && CURRENT(e))
+#define OWED(e, h, t) (committedIn[e] != 0 && committedIn[e] <= (t) && OF(e, h))  /* a leader of term t must have it */
 
-/* ---- Parts of steps ---- */
+/* Before the first entry, an open charter is the configuration, unless it is that of an adoption. */
+#define FOUNDS(n)     (last[n] == 0 && isOpen[n] && baseOf[charter[n]] == 0)
+#define VOTERS(n)     (FOUNDS(n) -> marksOf[charter[n]] : voters[last[n]])
+#define VOTER_IDS(n)  (FOUNDS(n) -> founders[charter[n]] : voterIds[last[n]])
 
-#define COUNTS(n) (status[n] == CONFIRMED || (NO_DISK_IDENTITY && status[n] == NEW) || \
-                   (NO_RESTORE_CHECK && status[n] == RESTORED))
+/* ---- Rule 1: a voter is a folder ---- */
 
-/* Whether n listens to a candidate or leader with these first voters and this log. */
-#define LISTENS(n, list, log) ((NO_FINGERPRINT || LIST(n) == list || LIST(n) == 0 || list == 0) && \
-                               (NO_RECOVERY_MARK || recoveryOf[log] >= recoveryOf[last[n]]))
+#define COUNTS(list, n) (MARK(list, n) == mark[n] || (NO_MARKS && MARK(list, n) != 0))
+#define ACKED(m, list, e) (MARK(list, m) != UNHEARD && \
+                           (acks[(e) * 4 + m] >> MARK(list, m) & 1 || (NO_MARKS && acks[(e) * 4 + m] != 0)))
 
-/* The nodes m for which P(m, n, a) holds, among those that have welcomed n. */
-#define WELCOMES(P, n, a)    (welcomes[n] & (P(0, n, a) | P(1, n, a) << 1 | P(2 % NODES, n, a) << 2 | P(3 % NODES, n, a) << 3))
-#define HAS_FLOOR(m, n, log) (NO_FLOOR || HOLDS(log, FLOOR(n, m)))
-#define REACHES(m, n, log)   (NO_FLOOR || AS_FAR(log, FLOOR(n, m)))
-
-/* Whether the welcomes of `by` suffice for a new disk. `hasWaited`: for three election timeouts, and no voter has refused it. */
-#define ALL_WELCOME(n, by)         ((EVERY_VOTER(n, CONFIG(n)) & ~(by) & ~ONLY(n)) == 0)
-#define ACCEPTED(n, by, hasWaited) (status[n] == NEW && QUORUM((by) | ONLY(n), n, CONFIG(n)) && \
-                                    (ALL_WELCOME(n, by) || hasWaited || NO_WAIT_FOR_ALL))
-
-/* Assumption: in that time, a refusal arrives, or a floor that removes n and that the refusing node m has not applied. */
-#define KNOWS_OTHER_DISK(m, n)    (MARK(m, n) != 0 && MARK(m, n) != disk[n])
-#define REMOVES(from, n, m)       (FLOOR(n, from) > applied[m] && !IN(n, EVERY_VOTER(n, FLOOR(n, from))))
-#define MUST_REFUSE(m, n)         (KNOWS_OTHER_DISK(m, n) && WELCOMES(REMOVES, n, m) == 0)
-#define IN_TIME(n, by, hasWaited) (ALL_WELCOME(n, by) || !hasWaited || !SOME(KNOWS_OTHER_DISK, n) || \
-                                   ((by) == welcomes[n] && !SOME(MUST_REFUSE, n)))
+/* Whether n is of the same history as a candidate or leader with this log, or has promised the adoption that began it. */
+#define BELONGS(n, log) (last[n] == 0 || history[n] == historyOf[log] || (isPromised[n] && charter[n] == historyOf[log]))
+#define IS_AFTER_RECOVERY(n, log) (NO_RECOVERY_MARK || recoveryOf[log] >= recoveryOf[last[n]])
 
 inline enter(n, t) {
   if :: t > term[n] -> term[n] = t; hasVoted[n] = false :: else fi;
   if :: t > highestTerm -> highestTerm = t :: else fi;
-  role[n] = FOLLOWER; votes[n] = 0
+  role[n] = FOLLOWER; votes[n] = 0; outgoingVotes[n] = 0
 }
 
 /* A leader can use an acknowledgement at any later time. */
-inline acknowledge(n) {
+inline hold(n, log) {
+  last[n] = log;
   for (x : 1 .. entries) {
-    if :: COUNTS(n) && HOLDS(last[n], x) && termOf[x] == term[n] -> acks[x] = acks[x] | ONLY(n) :: else fi
+    if :: HOLDS(log, x) && termOf[x] == term[n] && !COMMITTED(x) -> acks[x * 4 + n] = acks[x * 4 + n] | 1 << mark[n] :: else fi;
+    wasListed[n] = wasListed[n] || (HOLDS(log, x) && (COUNTS(voters[x], n) || COUNTS(outgoing[x], n)))
   }
 }
 
-inline extend(n) {
+/* Appends an entry that has this configuration. */
+inline extend(n, wanted, old, isChange) {
   entries++;
+  voters[entries] = wanted; outgoing[entries] = old;
+  voterIds[entries] = IDS(voters[entries]); outgoingIds[entries] = IDS(outgoing[entries]);
   for (x : 0 .. WORDS - 1) { path[entries * WORDS + x] = path[last[n] * WORDS + x] };
   path[entries * WORDS + entries / 8] = path[entries * WORDS + entries / 8] | 1 << (entries % 8);
-  termOf[entries] = term[n]; indexOf[entries] = indexOf[last[n]] + 1;
-  recoveryOf[entries] = recoveryOf[last[n]]; configOf[entries] = CONFIG(n); listOf[entries] = LIST(n);
-  last[n] = entries; acks[entries] = ONLY(n)
+  termOf[entries] = term[n]; indexOf[entries] = indexOf[last[n]] + 1; historyOf[entries] = history[n];
+  recoveryOf[entries] = recoveryOf[last[n]]; everVoted[entries] = everVoted[last[n]] | voterIds[entries];
+  configOf[entries] = (isChange -> entries : configOf[last[n]]);
+  hold(n, entries)
 }
 
-inline commitUpTo(e) {
-  for (x : 1 .. entries) { if :: HOLDS(e, x) && !COMMITTED(x) -> committedIn[x] = termOf[e]; acks[x] = ALL :: else fi }
+inline countVote(n, c) {
+  votes[c] = votes[c] | COUNTS(VOTERS(c), n) << n;
+  outgoingVotes[c] = outgoingVotes[c] | COUNTS(outgoing[last[c]], n) << n
 }
 
-inline forgetReports(n) { reporters[n] = 0; sure[n] = 0; furthest[n] = 0; newest[n] = 0; reportedTerm[n] = 0 }
-
-inline forgetWelcomes(n) { welcomes[n] = 0; for (x : 0 .. NODES - 1) { FLOOR(n, x) = 0 } }
-
-inline beginCounting(n) {
-  status[n] = CONFIRMED; forgetWelcomes(n); before[n] = 0; forgetReports(n); acknowledge(n)
-}
-
-inline goBack(n, log, t, c) {
-  last[n] = log; term[n] = t; applied[n] = c; role[n] = FOLLOWER;
-  hasVoted[n] = false; votes[n] = 0; forgetWelcomes(n); before[n] = 0; forgetReports(n);
-  for (x : 0 .. NODES - 1) { MARK(n, x) = 0 }
-}
-
-/* ---- Raft ---- */
-
-/* The node hears of a later term, or steps down. */
+/* The node hears of a later term, steps down, or restarts. Everything but the role is durable. */
 inline stepDown(n, t) { when(t >= term[n]); enter(n, t) }
 
 inline campaign(n, t) {
-  when(COUNTS(n) && t > term[n] && VOTERS(n, CONFIG(n)) != 0);
-  enter(n, t); role[n] = CANDIDATE; hasVoted[n] = true; votes[n] = ONLY(n)
+  when(t > term[n] && (last[n] == 0 -> COUNTS(VOTERS(n), n) : wasListed[n]));
+  enter(n, t); role[n] = CANDIDATE; hasVoted[n] = true; countVote(n, n)
 }
 
-/* n votes for c, which asked in term t with this log. A new disk needs c's welcome, and a log that goes as far as the floors. */
-inline vote(n, c, t, log, hasWaited) {
-  whenAssuming((COUNTS(n) || (status[n] == COMPARED && AS_FAR(log, furthest[n])) ||
-                (IN(c, welcomes[n]) && ACCEPTED(n, WELCOMES(REACHES, n, log), hasWaited))) &&
-               LISTENS(n, LIST(c), log) &&
-               (t > term[n] || (t == term[n] && t > 0 && !hasVoted[n])) && AS_FAR(log, last[n]),
-               COUNTS(n) || status[n] != NEW || IN_TIME(n, WELCOMES(REACHES, n, log), hasWaited));
+/* n votes for the folder `itsMark` of c, which asked in term t with this log. Every folder votes, listed or not. */
+inline vote(n, c, itsMark, t, log) {
+  when((t > term[n] || (t == term[n] && t > 0 && !hasVoted[n])) && AS_FAR(log, last[n]) &&
+       (BELONGS(n, log) || !isBound[n]) && IS_AFTER_RECOVERY(n, log));
   enter(n, t); hasVoted[n] = true;
-  if :: role[c] == CANDIDATE && term[c] == t && last[c] == log -> votes[c] = votes[c] | ONLY(n) :: else fi
+  if :: role[c] == CANDIDATE && term[c] == t && mark[c] == itsMark -> countVote(n, c) :: else fi
 }
 
 inline win(n) {
-  when(role[n] == CANDIDATE && QUORUM(votes[n], n, CONFIG(n)));
+  when(role[n] == CANDIDATE && MAJORITY(votes[n], VOTER_IDS(n)) &&
+       (outgoing[last[n]] == 0 || MAJORITY(outgoingVotes[n], outgoingIds[last[n]])));
+  if :: last[n] == 0 -> history[n] = charter[n] :: else fi;
   for (x : 1 .. entries) {
-    promise(oneLeaderPerTerm, !CURRENT(last[n]) || !CURRENT(x) || termOf[x] != term[n]);
-    promise(leaderHasCommittedEntries, !CURRENT(last[n]) || !OWED(x, term[n]) || HOLDS(last[n], x))
+    promise(oneLeaderPerTerm, !CURRENT(last[n]) || !OF(x, history[n]) || termOf[x] != term[n]);
+    promise(leaderHasCommittedEntries, !CURRENT(last[n]) || !OWED(x, history[n], term[n]) || HOLDS(last[n], x))
   };
-  votes[n] = 0;
-  if :: entries < ENTRIES -> role[n] = ELECTED; extend(n) :: else -> role[n] = FOLLOWER fi
+  enter(n, term[n]); isLed[history[n]] = true;
+  if :: entries < ENTRIES -> role[n] = ELECTED; extend(n, VOTERS(n), outgoing[last[n]], false) :: else fi
 }
 
-inline append(n) { when(role[n] >= ELECTED && entries < ENTRIES); extend(n) }
+inline append(n) {
+  when(role[n] >= ELECTED && entries < ENTRIES);
+  extend(n, voters[last[n]], outgoing[last[n]], false)
+}
 
 /* n takes the log up to e from the leader that has appended the entry `log`, and that may have failed since. */
 inline follow(n, log, e) {
   when(log <= entries && HOLDS(log, e) && !HOLDS(last[n], e) && termOf[log] >= term[n] &&
-       LISTENS(n, listOf[log], log));
+       BELONGS(n, log) && IS_AFTER_RECOVERY(n, log));
   for (x : 1 .. entries) {
-    promise(committedEntriesStay, !OWED(x, termOf[log]) || !HOLDS(last[n], x) || HOLDS(e, x))
+    promise(committedEntriesStay, !OWED(x, historyOf[log], termOf[log]) || !HOLDS(last[n], x) || HOLDS(e, x))
   };
-  enter(n, termOf[log]); last[n] = e; acknowledge(n)
+  isAdopted[n] = isAdopted[n] && history[n] == historyOf[log];
+  history[n] = historyOf[log]; isBound[n] = isBound[n] || baseOf[history[n]] != 0;
+  enter(n, termOf[log]); hold(n, e)
 }
 
 /* A leader that has committed its own removal steps down. */
 inline commit(n, e) {
-  when(role[n] >= ELECTED && HOLDS(last[n], e) && termOf[e] == term[n] && QUORUM(acks[e], n, CONFIG(n)));
+  when(role[n] >= ELECTED && HOLDS(last[n], e) && termOf[e] == term[n] && !COMMITTED(e) &&
+       MAJORITY(THOSE(ACKED, voters[last[n]], e), voterIds[last[n]]) &&
+       (outgoing[last[n]] == 0 || MAJORITY(THOSE(ACKED, outgoing[last[n]], e), outgoingIds[last[n]])));
+  if :: CURRENT(e) -> promise(oneHistory, current == 0 || current == history[n]); current = history[n] :: else fi;
   for (x : 1 .. entries) {
-    promise(oneHistory, !COMMITTED(x) || !CURRENT(x) || !CURRENT(e) || HOLDS(e, x) || HOLDS(x, e))
+    promise(oneHistory, !CURRENT(e) || !OWED(x, history[n], highestTerm) || HOLDS(e, x) || HOLDS(x, e));
+    if
+    :: HOLDS(e, x) && !COMMITTED(x) && historyOf[x] == history[n] && recoveryOf[x] == recoveryOf[e] ->
+       committedIn[x] = term[n];
+       for (k : 0 .. 3) { acks[x * 4 + k] = 0 }
+    :: else
+    fi
   };
-  commitUpTo(e);
-  role[n] = (HOLDS(e, CONFIG(n)) && !IN(n, EVERY_VOTER(n, CONFIG(n))) -> FOLLOWER : LEADER)
+  isBound[n] = true;
+  role[n] = (HOLDS(e, configOf[last[n]]) && !IN(n, voterIds[last[n]] | outgoingIds[last[n]]) -> FOLLOWER : LEADER)
 }
 
-/* ---- Replacing voters ---- */
+/* The node learns of a commit. */
+inline bind(n) { when(last[n] != 0); isBound[n] = true }
 
-/* One voter at a time, or through a joint configuration. `replace(id, id)` is two changes. */
+/* ---- Rule 2: an empty folder or a copy draws a new mark ---- */
+
+/* How many voters a change adds or removes. Another mark is another voter. */
+#define DIFFERS(m, a, b) (MARK(a, m) != MARK(b, m))
+#define ADDS(m, a, b)    (DIFFERS(m, a, b) && MARK(b, m) != 0)
+#define DISTANCE(a, b)   (COUNT(THOSE(ADDS, a, b)) + COUNT(THOSE(ADDS, b, a)))
+
+/* One voter at a time, or through a joint configuration. So the renewal of a mark takes a joint one. */
 inline change(n, wanted, old) {
-  when(role[n] == LEADER && COMMITTED(CONFIG(n)) && wanted != 0 && entries < ENTRIES &&
-       (outgoing[CONFIG(n)] != 0 -> wanted == voters[CONFIG(n)] && old == 0 :
-        (old == 0 -> COUNT(wanted ^ VOTERS(n, CONFIG(n))) <= 1 : old == VOTERS(n, CONFIG(n)))));
-  voters[entries + 1] = wanted; outgoing[entries + 1] = old; extend(n);
-  configOf[entries] = entries; latestConfig = entries
+  when(role[n] == LEADER && COMMITTED(configOf[last[n]]) && wanted != 0 && entries < ENTRIES &&
+       (outgoing[last[n]] != 0 -> wanted == voters[last[n]] && old == 0 :
+        (old == 0 -> DISTANCE(wanted, voters[last[n]]) <= 1 + NO_JOINT_RENEWAL : old == voters[last[n]])));
+  extend(n, wanted, old, true)
 }
 
-/* A node that is no longer a voter may return with another disk. */
-inline apply(n, c) {
-  when(c != 0 && configOf[c] == c && COMMITTED(c) && HOLDS(last[n], c) && (c > applied[n] || NO_APPLIED_INDEX));
-  applied[n] = c;
-  for (x : 0 .. NODES - 1) { if :: !IN(x, EVERY_VOTER(n, c)) -> MARK(n, x) = 0 :: else fi }
+/* A copy of a group that never had another voter. */
+#define ADOPTS_ITSELF(n)   (everVoted[last[n]] == ONLY(n) && !wasListed[n])
+#define KEEPS(m, h)        (last[m] != 0 && history[m] == h && !ADOPTS_ITSELF(m))
+
+inline emptyLog(n) {
+  last[n] = 0; history[n] = 0; wasListed[n] = false; isBound[n] = false;
+  for (x : 0 .. NODES - 1) { agreed[x] = agreed[x] | (agreed[x] != 0) << n }
 }
 
-/* ---- Empty disks ---- */
-
-/*
- * n stores that m has the disk d. The greeting may be from an earlier disk. The floor of the welcome is the last
- * configuration that n has applied. A later welcome may be lost, so a higher floor does not replace a lower one.
- */
-inline meet(n, m, d) {
-  when(n != m && d >= 1 && d <= disk[m] &&
-       (MARK(n, m) == 0 || (applied[n] == CONFIG(n) && !IN(m, EVERY_VOTER(n, CONFIG(n))))));
-  MARK(n, m) = d;
-  if
-  :: d == disk[m] && status[m] == NEW && !(IN(n, welcomes[m]) && HOLDS(applied[n], FLOOR(m, n))) ->
-     welcomes[m] = welcomes[m] | ONLY(n); FLOOR(m, n) = applied[n]
-  :: else
-  fi
+inline holdCharter(n, c, promised, opened) {
+  if :: last[n] == 0 && !(c == charter[n] && opened) -> enter(n, term[n]) :: else fi;
+  charter[n] = c; isPromised[n] = promised; isOpen[n] = opened; agreed[n] = 0; askedLast[n] = false;
+  promisers[c] = (promisers[c] | isPromised[n] << n) & founders[c]
 }
 
-/* A welcome counts once the log has its floor. Under an older configuration, the new disk would count as its former self. */
-inline confirm(n, hasWaited) {
-  whenAssuming(ACCEPTED(n, WELCOMES(HAS_FLOOR, n, last[n]), hasWaited),
-               IN_TIME(n, WELCOMES(HAS_FLOOR, n, last[n]), hasWaited));
-  beginCounting(n)
+/* Once no folder has the group any more, nothing tells a start from the first one. */
+inline newFolder(n, log, h, t) {
+  if :: log == 0 -> emptyLog(n) :: else fi;
+  holdCharter(n, 0, false, false);
+  mark[n] = mark[n] + (!NO_NEW_MARK || mark[n] == 0);
+  term[n] = t; history[n] = h; hasVoted[n] = false; wasListed[n] = false; isBound[n] = false; isAdopted[n] = false;
+  enter(n, t); hold(n, log);
+  if :: !SOME(KEEPS, current) -> current = 0 :: else fi
 }
 
-/* Whether m is a voter that knows n's disk, and has no change left to apply that would make it forget the disk. */
-#define GUARDS(m, n) (MARK(m, n) == disk[n] && applied[m] == latestConfig && IN(m, EVERY_VOTER(m, latestConfig)))
+/* The node starts on an empty folder, with these voters in its options. */
+inline wipe(n, ids) { when(true); newFolder(n, 0, 0, 0); first[n] = ids }
 
-/* The node starts with an empty disk and this list. Assumption: if it counted, another voter has recorded its disk. */
-inline wipe(n, list) {
-  whenAssuming(true, status[n] == NEW || SOME(GUARDS, n) || (latestRecovery != 0 && list == 0 && !CURRENT(last[n])));
-  goBack(n, 0, 0, 0); disk[n]++; status[n] = NEW; first[n] = list
+/* The copy has any earlier log and term. */
+inline restore(n, log, h, t) { when(log <= entries && termOf[log] <= t); newFolder(n, log, h, t) }
+
+/* ---- Rule 3: a history begins unanimously ---- */
+
+#define HAS_PROMISED(n)  (isPromised[n] && (last[n] == 0 || charter[n] != history[n]))
+#define ALL_PROMISED(c)  (NO_UNANIMITY -> MAJORITY(promisers[c], founders[c]) : promisers[c] == founders[c])
+#define AGREES(m, n, unused) (m < NODES && !IN(n, everVoted[last[m % NODES]]))
+/* The operator's adoption asks no peers. */
+#define NEEDS_NO_PEERS(n, ids) (NO_PEERS || isAdopted[n] || (ids) == ALL)
+#define PEERS_AGREE(n, ids)    (NEEDS_NO_PEERS(n, ids) || (agreed[n] | (ids)) == ALL)
+
+inline findCharter(marks, base) {
+  k = charters + 1;
+  for (x : 1 .. charters) { k = (marksOf[x] == marks -> x : k) };
+  if :: k > charters -> charters = k; marksOf[k] = marks; founders[k] = IDS(marksOf[k]); baseOf[k] = base :: else fi
 }
 
-/* ---- Restored disks ---- */
-
-/* The backup has any earlier log and term. `meet` brings back the identities that the backup has. */
-inline restore(n, log, t, c) {
-  when(log <= entries && termOf[log] <= t && HOLDS(log, c));
-  goBack(n, log, t, c); status[n] = RESTORED; before[n] = entries
-}
-
-/* The others have committed an entry that is newer than the restore, and n has it. */
-inline readmit(n, e) {
-  when(status[n] == RESTORED && HOLDS(last[n], e) && ((e > before[n] && COMMITTED(e)) || NO_NEW_ENTRY));
-  beginCounting(n)
-}
-
-/* m tells the restored node n where its log ends. After all voters were restored, none of them is sure for a while. */
-inline report(m, n, isSure) {
-  when(m != n && status[n] == RESTORED && !IN(m, reporters[n]) &&
-       (isSure -> status[m] == CONFIRMED : status[m] != CONFIRMED || isExcused));
-  reporters[n] = reporters[n] | ONLY(m); sure[n] = sure[n] | isSure << m;
-  if :: !AS_FAR(furthest[n], last[m]) -> furthest[n] = last[m] :: else fi;
-  if :: indexOf[CONFIG(m)] > indexOf[newest[n]] -> newest[n] = CONFIG(m) :: else fi;
-  if :: term[m] > reportedTerm[n] -> reportedTerm[n] = term[m] :: else fi
-}
-
-#define LATEST(n)      (indexOf[newest[n]] > indexOf[CONFIG(n)] -> newest[n] : CONFIG(n))
-#define OTHERS(n)      (EVERY_VOTER(n, LATEST(n)) & ~ONLY(n))
-#define SURE_VOTERS(n) (sure[n] & OTHERS(n))
-
-/*
- * The others cannot elect a leader without n. If restored voters alone can, n also skips terms, which `stepDown` covers.
- * Assumption: some voter has kept its disk.
- */
-inline compare(n) {
-  whenAssuming(status[n] == RESTORED && IN(n, EVERY_VOTER(n, LATEST(n))) && (OTHERS(n) & ~reporters[n]) == 0 &&
-               !QUORUM(SURE_VOTERS(n), n, LATEST(n)) &&
-               (SURE_VOTERS(n) == 0 || !QUORUM(~SURE_VOTERS(n), n, LATEST(n)) || NO_SURE_QUORUM),
-               SURE_VOTERS(n) != 0);
-  laterTerm = (term[n] > reportedTerm[n] -> term[n] : reportedTerm[n]) + 1;
-  enter(n, laterTerm);
-  x = (AS_FAR(last[n], furthest[n]) -> last[n] : furthest[n]);
-  forgetReports(n); furthest[n] = x; status[n] = COMPARED
-}
-
-inline catchUp(n) { when(status[n] == COMPARED && AS_FAR(last[n], furthest[n])); beginCounting(n) }
-
-/* Everything is durable but the role and the result of `compare`. */
-inline restart(n) {
+/* A peer agrees if it is without the group at some time after the question. */
+inline askPeers(n) {
   when(true);
-  enter(n, term[n]);
-  if :: status[n] == COMPARED -> status[n] = RESTORED; forgetReports(n) :: else fi
+  agreed[n] = THOSE(AGREES, n, 0) | ONLY(n);
+  askedLast[n] = HAS_PROMISED(n) && ALL_PROMISED(charter[n])
+}
+
+/* After a roll call, an empty founder or an adopted voter promises a charter with the marks that it has heard. */
+inline draft(n, marks) {
+  when(!HAS_PROMISED(n) && MARK(marks, n) == mark[n] && charters < CHARTERS && PEERS_AGREE(n, IDS(marks)) &&
+       (last[n] == 0 -> IDS(marks) == first[n] :
+        (isAdopted[n] || ADOPTS_ITSELF(n)) && IDS(marks) == (voterIds[last[n]] | outgoingIds[last[n]])));
+  findCharter(marks, last[n]);
+  holdCharter(n, k, true, (isOpen[n] && charter[n] == k))
+}
+
+/* Any empty folder of a listed node may promise. An adopted one promises only a log that goes as far as its own. */
+inline promiseCharter(n, c) {
+  when(c <= charters && !HAS_PROMISED(n) && IN(n, founders[c]) &&
+       (last[n] == 0 || (isAdopted[n] && COUNTS(marksOf[c], n) && (AS_FAR(baseOf[c], last[n]) || NO_LATEST_LOG))));
+  holdCharter(n, c, true, (isOpen[n] && charter[n] == c))
+}
+
+#define MAY_OPEN(n) (HAS_PROMISED(n) && !isOpen[n] && baseOf[charter[n]] == last[n] && ALL_PROMISED(charter[n]) && \
+                     (NEEDS_NO_PEERS(n, founders[charter[n]]) || \
+                      (askedLast[n] && PEERS_AGREE(n, founders[charter[n]]))))
+
+inline openCharter(n) { when(last[n] == 0 && MAY_OPEN(n)); holdCharter(n, charter[n], true, true) }
+
+/* The charter's marks replace those of the latest configuration, in term t. That also ends a renewal. */
+inline completeAdoption(n, t) {
+  when(last[n] != 0 && MAY_OPEN(n) && t > term[n] && entries < ENTRIES);
+  for (x : 1 .. entries) {
+    promise(termsKeepGrowing, !OF(x, history[n]) || termOf[x] < t)
+  };
+  for (k : 0 .. NODES - 1) {
+    for (x : 1 .. entries) {
+      promise(committedEntriesStay, !COUNTS(marksOf[charter[n]], k) || !OWED(x, history[n], termOf[last[k]]) ||
+                                    !HOLDS(last[k], x) || HOLDS(last[n], x))
+    }
+  };
+  list = marksOf[charter[n]] & 31 * ONES(voterIds[last[n]]);
+  oldList = (outgoingIds[last[n]] == voterIds[last[n]] -> 0 : marksOf[charter[n]] & 31 * ONES(outgoingIds[last[n]]));
+  holdCharter(n, charter[n], true, true);
+  history[n] = charter[n]; isAdopted[n] = false; isBound[n] = true;
+  enter(n, t); extend(n, list, oldList, true)
+}
+
+/* The operator has stopped all nodes, and adopts the folder of each. */
+inline adopt(n, log, h, t) { restore(n, log, h, t); isAdopted[n] = log != 0; current = 0 }
+
+/* An empty folder takes the charter of any leader, and an adopted one the adoption of its own history. */
+inline takeCharter(n, c) {
+  when(c <= charters && isLed[c] && (last[n] == 0 || (isAdopted[n] && baseOf[c] != 0 && historyOf[baseOf[c]] == history[n])));
+  holdCharter(n, c, true, true)
+}
+
+#define IS_LEFT(m, c) (MARK(marksOf[c], m) == mark[m])
+
+/* A promise ends if none of the charter's folders is left, or if another history has the leader c. */
+inline dropCharter(n, c) {
+  when(!SOME(IS_LEFT, charter[n]) || (last[n] == 0 && c != charter[n] && isLed[c]));
+  holdCharter(n, 0, false, false)
+}
+
+/* ---- Rule 4: a founders' record lets a majority begin ---- */
+
+/* The hosts have recorded their first folders. The charter is open at once, but not promised. */
+inline useRecord(n) {
+  when(last[n] == 0 && charter[n] == 0 && mark[n] == 1 && IN(n, first[n]));
+  findCharter(ONES(first[n]), 0);
+  holdCharter(n, k, false, true)
+}
+
+/* So two charters may have leaders. The entries of a folder that knows of no commit give way to the history c. */
+inline dropLog(n, c) {
+  when(last[n] != 0 && !isBound[n] && c != history[n] && isLed[c]);
+  enter(n, term[n]); emptyLog(n)
 }
 
 /* ---- Recovery without a majority ---- */
 
-/* The operator makes n the only voter. Its whole log counts as committed. The other nodes may go on as a group of their own. */
+/* The operator makes n's folder the only voter. The other nodes may go on as a group of their own. */
 inline recover(n, t) {
   when(last[n] != 0 && t > highestTerm && entries < ENTRIES);
-  enter(n, t); extend(n);
-  voters[entries] = ONLY(n); configOf[entries] = entries; latestConfig = entries;
-  recoveryOf[entries] = term[n]; latestRecovery = term[n]; commitUpTo(entries);
-  if :: status[n] == NEW -> beginCounting(n) :: else fi
+  enter(n, t); extend(n, LISTING(n, mark[n]), 0, true);
+  recoveryOf[entries] = term[n]; latestRecovery = term[n]; current = 0
 }
 
 #ifdef REPLAY

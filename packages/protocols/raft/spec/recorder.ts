@@ -1,92 +1,59 @@
 // Turns what the real cores do into the steps of group.pml. It only names the changes; the specification judges them.
 import type { NodeId } from "@coterie/host";
-import type { Members } from "@coterie/log-engine";
+import type { Member } from "@coterie/log-engine";
 import type { Step } from "@coterie/test-support/spin";
 import type { ConsensusProtocol } from "../src/consensus-protocol.ts";
 import type { Body, State } from "../src/core/election/election.ts";
-import type { LogEnd, Restored } from "../src/core/lost-disks/disk-identity.ts";
+import { groupIdOf, logIdOf } from "../src/core/folders/charter.ts";
 import { RaftCore } from "../src/core/raft-core.ts";
 import type { LeaderBody, LeaderMessage } from "../src/core/replication-state.ts";
 import * as errors from "../src/errors.ts";
-import type { GreetingAnswer } from "../src/gen/leader.ts";
+import type { HeldCharter } from "../src/gen/leader.ts";
 import { Message } from "../src/gen/raft.ts";
+import { ids, Numbers, numberOf } from "./numbers.ts";
+
+/** The kinds of steps that only races or faults bring about. */
+export const rareKinds: readonly string[] = ["dropCharter", "dropLog", "fail"];
 
 /** The kinds of steps, in the order of group-replay.pml. */
 export const kinds: readonly string[] = [
-  ...[
-    "state",
-    "stepDown",
-    "campaign",
-    "vote",
-    "win",
-    "append",
-    "follow",
-    "commit",
-    "change",
-    "apply",
-    "meet",
-  ],
-  ...["confirm", "wipe", "restore", "readmit", "report", "compare", "catchUp", "restart", "recover", "fail"],
+  ...["state", "stepDown", "campaign", "vote", "win", "append", "follow", "commit", "bind", "change", "wipe"],
+  ...["restore", "askPeers", "draft", "promiseCharter", "openCharter", "completeAdoption", "adopt"],
+  ...["takeCharter", "useRecord", "recover", ...rareKinds],
 ];
 
-export const ids: readonly NodeId[] = ["n1", "n2", "n3", "n4"];
-
-/** What has happened to a node's disk before its next start. */
-export type Beginning = "wipe" | "restore" | "recover" | "restart";
+/** What has happened to a node's folder before its next start. */
+export type Beginning = "wipe" | "restore" | "adopt" | "recover";
 
 /** The inputs that can change what the specification describes. */
 const inputs = ["receive", "advance", "stored", "drain", "changeMembers", "leaveJoint", "campaign"] as const;
 
-const numberOf = (id: NodeId): number => ids.indexOf(id);
-const setOf = (some: readonly NodeId[]): number => some.reduce((set, id) => set | (1 << numberOf(id)), 0);
+type Received = LeaderMessage<Body | LeaderBody>;
 
 /** One process of a node. */
 interface Life {
   readonly s: State;
-  readonly startedAt: number;
-  /** The voters' last answers to this disk's greetings: `refusedAt`, or null for a welcome. A welcome is final. */
-  readonly refuses: Map<NodeId, number | null>;
+  /** The core as the recorded steps have left it. */
   seen: Seen;
+  /** The message that the core is handling, and its sender. */
+  input: readonly [NodeId?, Received?];
 }
 
 interface Seen {
   readonly term: number;
   readonly vote: NodeId | null;
   readonly role: State["role"];
-  readonly last: LogEnd;
+  readonly last: { readonly index: number; readonly term: number };
   readonly commit: number;
-  readonly applied: number;
-  readonly isConfirmed: boolean;
-  readonly restored: Restored | null;
-  readonly hasFloor: boolean;
-  readonly met: ReadonlyMap<NodeId, number>;
+  readonly isBound: boolean;
 }
 
-/** Whether a new disk has waited long enough, and is not refused. A learner ignores refusals under earlier configurations. */
-function hasWaited({ s, startedAt, refuses }: Life): number {
-  const { index } = s.members;
-  const learnerAt = index === s.identity!.compared && !s.members.isVoter(s.id) ? index : 0;
-  const isRefused = [...refuses.values()].some((at) => at !== null && at >= learnerAt);
-  return Number(s.now >= startedAt + 3 * s.options.electionTimeoutMs && !isRefused);
+function look(s: State): Seen {
+  const { term, vote, role, log, commit } = s;
+  return { term, vote, role, last: log.last, commit, isBound: groupIdOf(s) !== undefined };
 }
 
-function look({ term, vote, role, log, commit, identity }: State): Seen {
-  const { isConfirmed, compared: applied, met, copies } = identity!;
-  const { restored } = copies!;
-  const hasFloor = Boolean(restored?.floor);
-  return {
-    term,
-    vote,
-    role,
-    last: log.last,
-    commit,
-    applied,
-    isConfirmed,
-    restored,
-    hasFloor,
-    met: new Map(met),
-  };
-}
+const historyIn = (message: Received | undefined): number | undefined => message?.groupId ?? message?.charterId;
 
 export class Recorder {
   /** Raft, with cores that report to this recorder. */
@@ -96,189 +63,154 @@ export class Recorder {
     messages: Message,
     createCore: (...parts) => this.#watch(new RaftCore(...parts)),
   };
-  /** The caller sets this before it starts a node. The first start is on an empty disk. */
+  /** The caller sets this before it starts a node. The first start is on an empty folder. */
   readonly beginnings: Map<NodeId, Beginning> = new Map(ids.map((id) => [id, "wipe"]));
-  /** How many entries the leaders have appended. */
-  entries = 0;
-  /** A report is undefined until it turns out that its receiver has used it. */
-  readonly #steps: (Step | undefined)[] = [];
-  readonly #reportAt = new Map<string, number>();
-  readonly #entryIds = new Map<string, number>([["0/0", 0]]);
-  readonly #lastOfTerm = new Map<number, number>();
-  readonly #disks = new Map<NodeId, number[]>(ids.map((id) => [id, []]));
-  readonly #entriesAtRestore = new Map<NodeId, number>();
-  readonly #configurations = new Set<number>();
+  readonly numbers: Numbers = new Numbers();
+  readonly steps: Step[] = [];
   readonly #states = new Map<NodeId, string>();
 
-  get steps(): Step[] {
-    return this.#steps.filter((step) => step !== undefined);
-  }
-
-  add(...step: Step): void {
-    this.#steps.push(step);
+  #add({ id }: State, kind: string, ...args: number[]): void {
+    this.steps.push([kind, numberOf(id), ...args]);
   }
 
   #watch(core: RaftCore): RaftCore {
     const { s } = core as unknown as { s: State };
-    const life: Life = { s, startedAt: s.now, refuses: new Map(), seen: look(s) };
+    const life: Life = { s, seen: { ...look(s), isBound: false }, input: [] };
     this.#begin(s);
+    this.#record(life, 0);
     for (const name of inputs) {
       const input = (core[name] as (...args: unknown[]) => unknown).bind(core);
       const recorded = (...args: unknown[]): unknown => {
+        const count = this.steps.length;
+        life.input = name === "receive" ? (args as [NodeId, Received]) : [];
         const result = input(...args);
-        this.#record(life, name === "receive" ? (args as [NodeId, LeaderMessage<Body | LeaderBody>]) : []);
+        this.#record(life, count);
         return result;
       };
       Object.assign(core, { [name]: recorded });
     }
-    const send = s.send.bind(s);
-    s.send = (to, body, term) => {
-      if (body.$case === "greetingAnswer") this.#noteReport(s, to, body.value);
-      send(to, body, term);
+    // One input may take several steps of a founding, so they are recorded as they happen.
+    const ask = s.ask.bind(s);
+    s.ask = (effect) => {
+      if (effect.type === "ask-peers") this.#add(s, "askPeers");
+      ask(effect);
     };
+    let { charter } = s;
+    const set = (held: HeldCharter | undefined): void => {
+      this.#recordCharter(life, charter, held);
+      charter = held;
+    };
+    Object.defineProperty(s, "charter", { get: () => charter, set });
     return core;
   }
 
   #begin(s: State): void {
-    const n = numberOf(s.id);
-    const beginning = this.beginnings.get(s.id) ?? "restart";
+    const { numbers } = this;
+    const beginning = this.beginnings.get(s.id);
     this.beginnings.delete(s.id);
     if (beginning === "wipe") {
-      this.#disks.get(s.id)!.push(s.identity!.mark);
-      this.add("wipe", n, setOf(s.members.voters));
-    } else if (beginning === "restore") {
-      this.#entriesAtRestore.set(s.id, this.entries);
-      this.add("restore", n, this.#entry(s.log.last), s.term, this.#entryAt(s, s.identity!.compared));
-      this.#recordMarks(s, new Map());
-    } else this.add("restart", n);
-    if (beginning === "recover") {
-      this.#addEntry(s.log.last);
-      this.#configurations.add(this.entries);
-      this.add("recover", n, s.term);
-    }
-    this.#recordState(s, true);
+      this.#add(s, "wipe", s.members.voters.reduce((set, id) => set | (1 << numberOf(id)), 0));
+      if (s.charter?.isOpen) this.#add(s, "useRecord");
+      if (s.charter?.isOpen) numbers.addCharter(s.charter.charter!.groupId);
+    } else if (beginning === "restore" || beginning === "adopt")
+      this.#add(s, beginning, this.#entryAt(s, s.log.lastIndex), numbers.charter(logIdOf(s)), s.term);
+    else if (beginning === "recover") {
+      numbers.addEntry(logIdOf(s), s.log.last);
+      this.#add(s, "recover", s.term);
+    } else this.#add(s, "stepDown", s.term);
   }
 
-  #record(life: Life, [from, message]: [NodeId?, LeaderMessage<Body | LeaderBody>?]): void {
-    const { s, seen: was, refuses } = life;
-    const count = this.#steps.length;
-    const { body } = message ?? {};
-    if (
-      body?.$case === "greetingAnswer" &&
-      body.value.mark === s.identity!.mark &&
-      refuses.get(from!) !== null
-    )
-      refuses.set(from!, body.value.stranger ? (body.value as GreetingAnswer).refusedAt! : null);
-    this.#recordMarks(s, was.met);
-    this.#recordConfirmation(life);
-    const n = numberOf(s.id);
+  #recordCharter(life: Life, before: HeldCharter | undefined, held: HeldCharter | undefined): void {
+    const { s, input } = life;
+    const { numbers } = this;
+    const [, message] = input;
+    this.#recordDroppedLog(life);
+    if (held === undefined) return this.#add(s, "dropCharter", numbers.charter(historyIn(message)));
+    const { groupId, configuration, adoption } = held.charter!;
+    if (message !== undefined) {
+      const isPassedOn = message.body!.$case === "rollCall";
+      this.#add(s, isPassedOn ? "promiseCharter" : "takeCharter", numbers.charter(groupId));
+    } else if (!before?.isPromised || before.charter!.groupId !== groupId) {
+      numbers.addCharter(groupId, logIdOf(s));
+      this.#add(s, "draft", this.#list(configuration!.voters) | this.#list(configuration!.outgoing));
+    } else if (adoption === undefined) this.#add(s, "openCharter");
+    else {
+      const last = { index: s.log.lastIndex + 1, term: adoption.term };
+      numbers.addEntry(groupId, last);
+      this.#add(s, "completeAdoption", adoption.term);
+      life.seen = { ...life.seen, term: adoption.term, vote: null, last };
+    }
+  }
+
+  #recordDroppedLog(life: Life): void {
+    const { s, seen, input } = life;
+    if (s.log.lastIndex > 0 || seen.last.index === 0) return;
+    this.#add(s, "dropLog", this.numbers.charter(historyIn(input[1])));
+    life.seen = { ...seen, last: s.log.last };
+  }
+
+  /** `count`: the number of steps before the input. */
+  #record(life: Life, count: number): void {
+    this.#recordDroppedLog(life);
+    const { s, seen: was, input } = life;
+    const { numbers } = this;
+    const [from, message] = input;
     const hasVoted = s.vote !== null && (s.vote !== was.vote || s.term !== was.term);
-    if (hasVoted && body?.$case === "voteRequest") {
-      const log = this.#entry({ index: body.value.lastLogIndex, term: body.value.lastLogTerm });
-      this.add("vote", n, numberOf(from!), message!.term, log, hasWaited(life));
-    } else if (hasVoted) this.add("campaign", n, s.term);
+    if (hasVoted && message?.body?.$case === "voteRequest") {
+      const { lastLogIndex: index, lastLogTerm: term } = message.body.value;
+      const log = numbers.entry(historyIn(message), { index, term });
+      this.#add(s, "vote", numberOf(from!), numbers.mark(from!, message.mark!), message.term, log);
+    } else if (hasVoted) this.#add(s, "campaign", s.term);
     const hasLed = was.role === "leader" && was.term === s.term;
     if (hasLed || s.role === "leader") this.#recordLeader(s, was);
-    else if (s.log.last.index !== was.last.index || s.log.last.term !== was.last.term)
-      this.add("follow", n, this.#lastOfTerm.get(message?.term ?? 0) ?? 0, this.#entry(s.log.last));
+    else if (s.log.last.index !== was.last.index || s.log.last.term !== was.last.term) {
+      const leaders = numbers.lastOfTerm(historyIn(message), message?.term ?? 0);
+      this.#add(s, "follow", leaders, this.#entryAt(s, s.log.lastIndex));
+    }
     const follows = (role: string): boolean => role !== "leader" && role !== "candidate";
-    if (follows(s.role) && !hasVoted && (s.term !== was.term || !follows(was.role)))
-      this.add("stepDown", n, s.term);
-    for (let index = was.applied + 1; index <= s.identity!.compared; index++)
-      if (this.#configurations.has(this.#entryAt(s, index))) this.add("apply", n, this.#entryAt(s, index));
+    if (follows(s.role) && !hasVoted && (s.term !== was.term || !follows(was.role))) this.#add(s, "stepDown", s.term);
     life.seen = look(s);
-    this.#recordState(s, this.#steps.length > count);
-  }
-
-  #recordMarks(s: State, before: Seen["met"]): void {
-    for (const [id, mark] of s.identity!.met)
-      if (before.get(id) !== mark) this.add("meet", numberOf(s.id), numberOf(id), this.#disk(id, mark));
-  }
-
-  #recordConfirmation(life: Life): void {
-    const { s, seen: was } = life;
-    const n = numberOf(s.id);
-    const { restored } = was;
-    if (restored?.floor && !was.hasFloor) this.#recordComparison(s, restored);
-    if (was.isConfirmed || !s.identity!.isConfirmed) return;
-    if (restored === null) this.add("confirm", n, hasWaited(life));
-    else if (restored.floor) this.add("catchUp", n);
-    else {
-      const log = Array.from({ length: s.log.lastIndex }, (_, i) => this.#entryAt(s, i + 1));
-      this.add("readmit", n, log.find((entry) => entry > this.#entriesAtRestore.get(s.id)!) ?? 0);
-    }
-  }
-
-  /** Keeps a place for a report, because the step happens when the report is made. */
-  #noteReport(s: State, to: NodeId, { restored, lastIndex, lastTerm }: Partial<GreetingAnswer>): void {
-    if (restored === undefined) return;
-    this.#reportAt.set([s.id, to, restored, s.term, lastIndex, lastTerm].join(), this.#steps.length);
-    this.#steps.push(undefined);
-  }
-
-  #recordComparison(s: State, { at, reports }: Restored): void {
-    const latest = [...reports.values()].reduce<Members>(
-      (one, { members }) => (members.index > one.index ? members : one),
-      s.members,
-    );
-    for (const [id, { term, end, isUnsure }] of reports) {
-      const place = this.#reportAt.get([id, s.id, at, term, end.index, end.term].join());
-      if (place !== undefined && latest.isVoter(id))
-        this.#steps[place] = ["report", numberOf(id), numberOf(s.id), Number(!isUnsure)];
-    }
-    this.add("compare", numberOf(s.id));
+    if (life.seen.isBound && !was.isBound) this.#add(s, "bind");
+    this.#recordState(s, this.steps.length > count);
   }
 
   #recordLeader(s: State, was: Seen): void {
-    const n = numberOf(s.id);
-    if (s.commit > was.commit) this.add("commit", n, this.#entryAt(s, s.commit));
+    if (s.commit > was.commit) this.#add(s, "commit", this.#entryAt(s, s.commit));
     for (let index = was.last.index + 1; index <= s.log.lastIndex; index++) {
-      this.#addEntry({ index, term: s.log.term(index)! });
+      this.numbers.addEntry(logIdOf(s), { index, term: s.log.term(index)! });
       const members = s.history.at(index);
-      if (members.index === index) this.#configurations.add(this.entries);
-      if (was.role !== "leader" && index === was.last.index + 1) this.add("win", n);
-      else if (members.index === index) this.add("change", n, setOf(members.voters), setOf(members.outgoing));
-      else this.add("append", n);
+      const { voters, outgoing } = members.configuration;
+      if (was.role !== "leader" && index === was.last.index + 1) this.#add(s, "win");
+      else if (members.index === index) this.#add(s, "change", this.#list(voters), this.#list(outgoing));
+      else this.#add(s, "append");
     }
   }
 
   #recordState(s: State, hasStepped: boolean): void {
-    const { isConfirmed, met, copies } = s.identity!;
-    const { restored } = copies!;
+    const { voters, outgoing } = s.members.configuration;
     const leading = s.commit >= s.termStart ? 3 : 2;
-    const role = s.role === "leader" ? leading : Number(s.role === "candidate");
-    const restoring = restored?.floor ? 3 : 2;
     const state = [
       s.term,
-      role,
-      this.#entry(s.log.last),
-      isConfirmed || !restored ? Number(isConfirmed) : restoring,
-      this.#entryAt(s, s.identity!.compared),
-      [...met].reduce((all, [id, mark]) => all + (this.#disk(id, mark) << (6 * numberOf(id))), 0),
-      setOf(s.members.voters) + (setOf(s.members.outgoing) << 4),
+      s.role === "leader" ? leading : Number(s.role === "candidate"),
+      this.#entryAt(s, s.log.lastIndex),
+      this.numbers.mark(s.id, s.folder.mark),
+      this.#list(voters),
+      this.#list(outgoing),
       this.#entryAt(s, s.commit),
       Number(s.vote !== null),
-      restored?.floor ? this.#entry(restored.floor) : 0,
     ];
-    if (hasStepped || this.#states.get(s.id) !== state.join()) this.add("state", numberOf(s.id), ...state);
+    if (hasStepped || this.#states.get(s.id) !== state.join()) this.#add(s, "state", ...state);
     this.#states.set(s.id, state.join());
   }
 
-  #addEntry({ index, term }: LogEnd): void {
-    this.#entryIds.set(`${index}/${term}`, ++this.entries);
-    this.#lastOfTerm.set(term, this.entries);
-  }
-
-  /** An entry that no leader has appended gets a number that no step accepts. */
-  #entry({ index, term }: LogEnd): number {
-    return this.#entryIds.get(`${index}/${term}`) ?? this.entries + 1;
+  /** A list of voters as in group.pml; 0 if they have no marks. */
+  #list(voters: readonly Member[]): number {
+    const listing = ({ id, mark }: Member): number =>
+      mark === undefined ? 0 : (mark === 0 ? 31 : this.numbers.mark(id, mark)) << (5 * numberOf(id));
+    return voters.reduce((list, voter) => list | listing(voter), 0);
   }
 
   #entryAt(s: State, index: number): number {
-    return this.#entry({ index, term: s.log.term(index) ?? 0 });
-  }
-
-  #disk(id: NodeId, mark: number): number {
-    return this.#disks.get(id)!.indexOf(mark) + 1;
+    return this.numbers.entry(logIdOf(s), { index, term: s.log.term(index) ?? 0 });
   }
 }

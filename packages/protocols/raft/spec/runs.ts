@@ -3,26 +3,26 @@ import type { NodeId, Random } from "@coterie/host";
 import { type Command, Registers } from "@coterie/log-engine/contract";
 import { World } from "@coterie/simulation";
 import type { Step } from "@coterie/test-support/spin";
-import { FirstMembersError, type Raft, recoverQuorum } from "../src/index.ts";
+import { createRaft, FirstMembersError, type Raft, recoverQuorum } from "../src/index.ts";
 import { openConsensus } from "../src/node/open-member.ts";
-import { ids, Recorder } from "./recorder.ts";
+import { ids } from "./numbers.ts";
+import { Recorder } from "./recorder.ts";
 
-export { kinds } from "./recorder.ts";
+export { kinds, rareKinds } from "./recorder.ts";
 
 type Member = Raft<Command, boolean, string, number | null>;
 
 const group = "registers";
 const electionTimeoutMs = 200;
 const actionsPerRun = 40;
-/** The replay has room for 250 entries. */
-const entriesMax = 200;
 const instant = { minMs: 0, meanMs: 0.000_1 };
 
 /** Each run has the faults of the network, and one of these lists. */
 const themes = [
-  ["wipe", "wipe", "renew", "renew", "exchange"],
-  ["backUp", "restore", "restoreAll", "restoreLeader"],
-  ["wipe", "renew", "exchange", "backUp", "restore"],
+  ["wipe", "wipe", "exchange"],
+  ["backUp", "restore", "restoreAll", "restoreLeader", "wipe", "adoptAll"],
+  ["wipe", "exchange", "backUp", "restore"],
+  ["exchange", "adoptAll"],
   ["recover", "recover", "wipe", "exchange"],
 ] as const;
 const always = ["write", "write", "crash", "start", "start", "isolate", "deafen", "heal", "heal"] as const;
@@ -35,6 +35,9 @@ class Run {
   readonly #lists = new Map<NodeId, readonly NodeId[]>();
   readonly #backups = new Map<NodeId, ReturnType<World<Member>["backUp"]>>();
   readonly #cuts: (() => void)[] = [];
+  /** The nodes that have not opened the group yet. They begin another one first, and so have a founders' record. */
+  readonly unopened: Set<NodeId> = new Set();
+  readonly #hasMisfit: boolean;
   #isRecovered = false;
 
   constructor(seed: number) {
@@ -42,7 +45,7 @@ class Run {
       seed,
       nodes: ids,
       network: {
-        delay: { minMs: 1, meanMs: seed % 5 === 0 ? 30 : 4 },
+        delay: { minMs: 1, meanMs: seed % 4 === 0 ? 30 : 4 },
         loss: 0.03,
         duplicate: 0.02,
         reorder: 0.05,
@@ -52,7 +55,6 @@ class Run {
         if (this.recorder.beginnings.get(host.id) === "recover")
           await recoverQuorum(host.disk, { group, id: host.id, acceptLoss: true });
         const options = {
-          group,
           voters: this.#lists.get(host.id)!,
           electionTimeoutMs,
           heartbeatIntervalMs: 40,
@@ -60,8 +62,15 @@ class Run {
           journalSegmentBytes: 131_072,
           commandBytesMax: 16_384,
         };
+        if (this.unopened.has(host.id)) {
+          const earlier = await createRaft(host, { ...options, group: "earlier", stateMachine: new Registers() });
+          await host.clock.sleep(15 * electionTimeoutMs);
+          await earlier.close();
+          this.unopened.delete(host.id);
+        }
         const member = await openConsensus(host, this.recorder.protocol, {
           ...options,
+          group,
           stateMachine: new Registers(),
         });
         member.on("lost-disk", () => {});
@@ -69,10 +78,12 @@ class Run {
       },
     });
     this.random = this.world.random.fork("operator");
-    const first = ids.slice(0, seed % 3 === 0 ? 2 : 3);
+    const first = ids.slice(0, [2, 3, 3, 3, 3, 1][seed % 6]);
     for (const id of ids) this.#lists.set(id, first.includes(id) ? first : []);
     // This node has other first voters than the rest.
-    if (seed % 7 === 0) this.#lists.set("n4", ["n1", "n4"]);
+    this.#hasMisfit = seed % 7 === 0;
+    if (this.#hasMisfit) this.#lists.set("n4", ["n1", "n4"]);
+    if (seed % 4 === 2) for (const id of first) this.unopened.add(id);
   }
 
   get hasFailed(): boolean {
@@ -129,15 +140,11 @@ class Run {
     await this.crash(id);
     this.world.wipe(id);
     this.#backups.delete(id);
-    if (this.#isRecovered || this.random.between(0, 2) === 0) this.#lists.set(id, []);
+    // Without a list, n1 would found a second group with the misfit.
+    const mayJoin = this.#isRecovered || (!this.#hasMisfit && this.random.between(0, 2) === 0);
+    if (mayJoin) this.#lists.set(id, []);
     this.recorder.beginnings.set(id, "wipe");
     this.#start(id);
-  }
-
-  /** Gives a voter with a new disk its vote back. */
-  renew(id: NodeId): void {
-    const lost = ids.find((one) => this.world.node(one)?.inspect().lostDiskSeenBy?.length) ?? id;
-    this.#onLeader((leader) => leader.replace(lost, lost));
   }
 
   /** Makes a node a voter, instead of `id` if that is one. */
@@ -172,6 +179,19 @@ class Run {
     for (const id of ids) await this.restore(id);
   }
 
+  async adoptAll(): Promise<void> {
+    if (this.world.failures.length > 0) return;
+    for (const id of ids) await this.crash(id);
+    for (const id of ids) this.world.crash(id);
+    // The hosts of an adopted cluster refuse the earlier ones, and so their late messages.
+    await this.world.runFor(5 * electionTimeoutMs);
+    for (const id of ids) {
+      this.world.adopt(id);
+      this.recorder.beginnings.set(id, "adopt");
+    }
+    this.start();
+  }
+
   /** Restores a former leader from a backup whose last entry was never committed. */
   async restoreLeader(): Promise<void> {
     const id = ids.find((one) => this.world.node(one)?.status().role === "leader");
@@ -201,11 +221,12 @@ export async function record(seed: number): Promise<Step[]> {
   const run = new Run(seed);
   const { world, random, recorder } = run;
   const actions = [...always, ...themes[seed % themes.length]!];
+  await world.until(() => run.unopened.size === 0, 60_000);
   await world.runFor(1);
-  for (let i = 0; i < actionsPerRun && recorder.entries < entriesMax && !run.hasFailed; i++) {
+  for (let i = 0; i < actionsPerRun && !recorder.numbers.areUsedUp && !run.hasFailed; i++) {
     await run[actions[random.between(0, actions.length - 1)]!](ids[random.between(0, ids.length - 1)]!);
     await world.run(world.now + 1 + 5 * electionTimeoutMs * random.float() ** 2, () => run.hasFailed);
   }
-  if (run.hasFailed) recorder.add("fail");
+  if (run.hasFailed) recorder.steps.push(["fail"]);
   return recorder.steps;
 }
