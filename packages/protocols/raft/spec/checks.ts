@@ -4,13 +4,10 @@ import type { PlantedBug } from "@coterie/simulation";
 import type { Search, Specification } from "@coterie/test-support/specification";
 import type { Defines } from "@coterie/test-support/spin";
 import { bug } from "../simulation/bug.ts";
-import { firstMembers } from "../simulation/planted-first-members.ts";
-import { newDisk } from "../simulation/planted-new-disk.ts";
-import { restoredFolder } from "../simulation/planted-restored.ts";
 
-const faultless = { WIPES: 0, RESTORES: 0, CHANGES: 0, RECOVERIES: 0, MISFIT: 0 };
-/** FIRST and MISFIT are sets of nodes, with one bit for each. */
-const three = { ...faultless, NODES: 3, FIRST: 0b111, FOUNDED: 1, TERMS: 2 };
+const faultless = { WIPES: 0, RESTORES: 0, CHANGES: 0, ADOPTIONS: 0, RECOVERIES: 0 };
+/** FIRST is a set of nodes, with one bit for each. With one charter, no further one is drafted. */
+const three = { ...faultless, NODES: 3, FIRST: 0b111, BEGUN: 2, CHARTERS: 1, TERMS: 2 };
 
 /** A search that finds no violation, a state that it reaches, and the rules without which it finds a violation. */
 function scenario(
@@ -32,151 +29,111 @@ function scenario(
 }
 
 const searches: readonly Search[] = [
+  ...scenario("founding", { BEGUN: 0, CHARTERS: 3, WIPES: 1, ENTRIES: 2 }, "current == 2 && isLed[2]", {
+    NO_UNANIMITY: "oneHistory",
+  }),
   ...scenario(
-    "founding",
-    { FOUNDED: 0, WIPES: 1, ENTRIES: 1 },
-    "COMMITTED(1) && disk[1] == 2 && status[1] == CONFIRMED",
-    {
-      NO_DISK_IDENTITY: "oneLeaderPerTerm",
-      NO_WAIT_FOR_ALL: "oneLeaderPerTerm",
-    },
+    "sole founder",
+    { NODES: 2, FIRST: 0b01, BEGUN: 0, CHARTERS: 3, WIPES: 1, RESTORES: 1, TERMS: 3, ENTRIES: 3 },
+    "baseOf[current] != 0",
+    { NO_PEERS: "oneHistory" },
   ),
-  ...scenario(
-    "different lists",
-    { NODES: 4, FIRST: 0b1110, MISFIT: 0b0011, TERMS: 1, ENTRIES: 1 },
-    "COMMITTED(1)",
-    {
-      NO_FINGERPRINT: "oneLeaderPerTerm",
-    },
-  ),
-  ...scenario(
-    "lost disk",
-    { WIPES: 1, CHANGES: 2, ENTRIES: 4 },
-    "COMMITTED(3) && disk[1] == 2 && role[1] == LEADER",
-    {
-      NO_APPLIED_INDEX: "oneLeaderPerTerm",
-    },
-  ),
-  ...scenario(
-    "removed voter",
-    { WIPES: 1, CHANGES: 2, SHRINKS: 1, ENTRIES: 4 },
-    "disk[1] == 2 && status[1] == CONFIRMED && COMMITTED(3) && last[2] == 0",
-    {
-      NO_FLOOR: "oneLeaderPerTerm",
-    },
-  ),
-  ...scenario(
-    "exchange",
-    { FIRST: 0b011, WIPES: 1, CHANGES: 1, ENTRIES: 3 },
-    "COMMITTED(3) && voters[3] == 5 && wipes == 1",
-    {},
-  ),
-  ...scenario(
-    "one restored",
-    { RESTORES: 1, ENTRIES: 2 },
-    "restores == 1 && IN(1, victims) && COMMITTED(2) && status[1] == CONFIRMED",
-    {
-      NO_RESTORE_CHECK: "oneLeaderPerTerm",
-      NO_NEW_ENTRY: "oneLeaderPerTerm",
-    },
-  ),
-  ...scenario(
-    "two restored",
-    { RESTORES: 2, ENTRIES: 1 },
-    "COMMITTED(1) && reporters[0] == 6 && reporters[1] == 5",
-    {
-      NO_SURE_QUORUM: "oneLeaderPerTerm",
-    },
-  ),
-  ...scenario(
-    "restored in a pair",
-    { NODES: 2, FIRST: 0b11, RESTORES: 1, TERMS: 3, ENTRIES: 3 },
-    "COMMITTED(1) && status[1] == COMPARED && hasVoted[1]",
-    {},
-  ),
+  ...scenario("record", { BEGUN: 1, CHARTERS: 3, WIPES: 1, ENTRIES: 2 }, "isLed[1] && current == 2", {}),
+  ...scenario("emptied", { WIPES: 1, ENTRIES: 4 }, "mark[1] == 2 && role[1] == ELECTED", {
+    NO_MARKS: "oneLeaderPerTerm",
+    NO_JOINT_RENEWAL: "oneLeaderPerTerm",
+  }),
+  ...scenario("restored", { RESTORES: 1, ENTRIES: 3 }, "mark[1] == 2 && COMMITTED(3) && configOf[3] == 3", {
+    NO_NEW_MARK: "oneLeaderPerTerm",
+  }),
+  ...scenario("changes", { WIPES: 1, CHANGES: 2, ENTRIES: 3 }, "changes == 2 && COMMITTED(3) && wipes == 1", {}),
+  ...scenario("adoption", { ADOPTIONS: 1, CHARTERS: 3, TERMS: 3, ENTRIES: 3 }, "current == 2", {
+    NO_LATEST_LOG: "committedEntriesStay",
+  }),
   ...scenario(
     "recovery",
-    { RECOVERIES: 1, TERMS: 3, ENTRIES: 3 },
-    "latestRecovery == 2 && termOf[3] == 3 && !CURRENT(3)",
-    {
-      NO_RECOVERY_MARK: "committedEntriesStay",
-    },
+    { RECOVERIES: 1, TERMS: 4, ENTRIES: 4 },
+    "latestRecovery == 2 && termOf[4] == 4 && !CURRENT(4)",
+    { NO_RECOVERY_MARK: "committedEntriesStay" },
   ),
 ];
 
 function change(name: string, what: string, file: string, find: string, replace: string): PlantedBug {
-  return bug(name, what, `core/${file}.ts`, { find, replace }, 0);
+  return bug(name, what, `core/${file}.ts`, { find, replace }, 180);
 }
 
 const bugs: readonly PlantedBug[] = [
-  ...newDisk,
-  ...restoredFolder,
-  // In these runs, a node with other first members stops before a leader adds it. The suite raft-first-members finds that bug.
-  ...firstMembers.filter(({ name }) => name !== "follows-strangers"),
   change(
-    "takes-silence-for-welcome",
-    "counts after eight lost greetings",
-    "lost-disks/greetings",
-    "asked.at = s.now;",
-    'asked.at = s.now; asked.times = (asked.times ?? 0) + 1; if (asked.times > 8) asked.answer ??= "welcome";',
+    "counts-any-vote",
+    "counts the vote of an unlisted folder",
+    "folders/counting",
+    "isFor && members.counts(id, folderOf(s, id), isOutgoing)",
+    "isFor",
   ),
   change(
-    "does-not-wait-for-all",
-    "counts as soon as a majority has welcomed it",
-    "lost-disks/greetings",
-    "hasWaited: s.now >= patientUntil",
-    "hasWaited: true",
+    "counts-any-acknowledgement",
+    "commits with the acknowledgement of an unlisted folder",
+    "folders/counting",
+    "members.counts(voter, folderOf(s, voter), isOutgoing) ? reached(voter) : 0",
+    "reached(voter)",
   ),
   change(
-    "does-not-store-marks",
-    "forgets the other members' disks in a restart",
-    "lost-disks/greetings",
-    "mark);\n  s.persistence.stateChanged();",
-    "mark);",
+    "copy-keeps-its-mark",
+    "takes a copy for the folder that it was made from",
+    "folders/own-folder",
+    "if (found.restoredAt === restoredAt) return found;",
+    "return found;",
   ),
   change(
-    "forgets-marks-again",
-    "drops marks when it applies a configuration again",
-    "lost-disks/disk-identity",
-    "this.compared = metIndex;",
-    "this.compared = 0;",
+    "renews-in-one-entry",
+    "replaces a mark without a joint configuration",
+    "folders/renewal",
+    "    outgoing,\n",
+    "    outgoing: [],\n",
   ),
   change(
-    "counts-new-disks",
-    "commits with the acknowledgement of an unconfirmed member",
-    "replication/replication",
-    "progress === undefined || progress.isUnconfirmed ? 0",
-    "progress === undefined ? 0",
+    "opens-without-promises",
+    "opens a charter that the other voters have not promised",
+    "folders/founding",
+    "unpromised(s, charter).length > 0",
+    "false",
   ),
   change(
-    "compares-in-its-old-term",
-    "may vote again in a term that it has forgotten",
-    "lost-disks/restored-folder",
-    "Math.max(term + 1, ...(mustSkipTerms || continues ? proposals : []))",
-    "term",
+    "asks-peers-once",
+    "opens a charter without asking the peers again",
+    "folders/roll-call",
+    's.rollCalls.peers = "unasked";',
+    "",
   ),
   change(
-    "ignores-floors",
-    "counts before its log has the entry that a welcome names",
-    "lost-disks/greetings",
-    'verdict.kind !== "confirm"',
-    'verdict.kind === "wait"',
+    "adopts-any-log",
+    "adopts a log although another voter has a later one",
+    "folders/adoption",
+    "lead > 0 || (lead === 0 && id < s.id)",
+    "id < s.id",
   ),
   change(
-    "trusts-one-survivor",
-    "compares logs although two restored members were a quorum",
-    "lost-disks/restore-verdict",
-    "if (!areAllRestored && canCommit",
-    "if (sure.length > 9 && canCommit",
+    "adopts-in-the-next-term",
+    "uses terms again that the lost history has used",
+    "folders/adoption",
+    "random.between(2 ** 14, 2 ** 15)",
+    "1",
+  ),
+  change(
+    "takes-a-record-for-a-promise",
+    "opens every charter at once, as if a founders' record listed it",
+    "folders/roll-call",
+    "isOpen: staysOpen || opens",
+    "isOpen: !charter.adoption",
   ),
   change(
     "follows-the-lost-members",
     "listens to members from before a recovery",
-    "lost-disks/recovered-group",
+    "membership/recovered-group",
     "return isEarlier;",
     "return false;",
   ),
-].map((one) => ({ ...one, withinSeeds: 180 }));
+];
 
 export const specification: Specification<PlantedBug> = {
   file: join(import.meta.dirname, "group.pml"),

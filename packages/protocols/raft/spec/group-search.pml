@@ -8,8 +8,12 @@ bool isStarted;
 
 #define NODE        (_pid % NODES)
 #define NUMBER(max) (_pid / NODES % (max))
-/* Lists the folders that these nodes have now. */
-#define PRESENT(ids) ((LISTING(0, mark[0]) | LISTING(1, mark[1]) | LISTING(2, mark[2 % NODES])) & 31 * ONES(ids))
+
+/* For each set of nodes, the list of the folders that they have now. Spin cannot take that expression as an argument. */
+int present[8];
+inline noteMarks() {
+  for (x : 1 .. ALL) { present[x] = (LISTING(0, mark[0]) | LISTING(1, mark[1]) | LISTING(2, mark[2 % NODES])) & 31 * ONES(x) }
+}
 
 active [NODES] proctype winning() provided (role[NODE] == CANDIDATE) {
   byte node = NODE;
@@ -43,7 +47,8 @@ active [NODES * ENTRIES] proctype logs() provided (NUMBER(ENTRIES) < entries) {
 active [NODES] proctype founding() provided (isStarted) {
   byte node = NODE;
   do
-  :: STEP(draft(node, PRESENT((last[node] == 0 -> first[node] : voterIds[last[node]] | outgoingIds[last[node]]))))
+  :: STEP(draft(node, present[first[node]]))
+  :: STEP(draft(node, present[voterIds[last[node]] | outgoingIds[last[node]]]))
   :: STEP(openCharter(node))
   :: STEP(completeAdoption(node, (highestTerm + 1)))
   od
@@ -71,7 +76,7 @@ active [NODES] proctype asking() provided (IN(NODE, first[NODE]) && !wasListed[N
 /* A node keeps its options. */
 active [NODES] proctype wiping() provided (isStarted && wipes < WIPES) {
   byte node = NODE;
-  do :: STEP(wipe(node, first[node]); wipes++) od
+  do :: STEP(wipe(node, first[node]); noteMarks(); wipes++) od
 }
 #endif
 
@@ -79,7 +84,7 @@ active [NODES] proctype wiping() provided (isStarted && wipes < WIPES) {
 active [NODES * ENTRIES] proctype restoring()
   provided (restores < RESTORES && HOLDS(last[NODE], NUMBER(ENTRIES) + 1)) {
   byte node = NODE, backup = NUMBER(ENTRIES) + 1;
-  do :: STEP(restore(node, backup, historyOf[backup], termOf[backup]); restores++) od
+  do :: STEP(restore(node, backup, historyOf[backup], termOf[backup]); noteMarks(); restores++) od
 }
 #endif
 
@@ -88,22 +93,25 @@ active [NODES] proctype leaving() provided (outgoing[last[NODE]] != 0) {
   do :: STEP(change(node, voters[last[node]], 0)) od
 }
 
-active [NODES] proctype renewing() provided (role[NODE] == LEADER && PRESENT(voterIds[last[NODE]]) != voters[last[NODE]]) {
+active [NODES] proctype renewing() provided (role[NODE] == LEADER && present[voterIds[last[NODE]]] != voters[last[NODE]]) {
   byte node = NODE;
   do
-  :: STEP(change(node, PRESENT(voterIds[last[node]]), voters[last[node]]))
-  :: STEP(change(node, PRESENT(voterIds[last[node]]), 0))
+  :: STEP(change(node, present[voterIds[last[node]]], voters[last[node]]))
+  :: STEP(change(node, present[voterIds[last[node]]], 0))
   od
 }
 
 #if CHANGES
-/* Adds or removes one voter. */
-active [NODES * NODES] proctype changing() provided (changes < CHANGES && role[NODE] == LEADER) {
+#define HAS_OTHER IN(NUMBER(NODES), voterIds[last[NODE]])
+
+active [NODES * NODES] proctype adding() provided (changes < CHANGES && role[NODE] == LEADER && !HAS_OTHER) {
   byte node = NODE, other = NUMBER(NODES);
-  do
-  :: STEP(change(node, (IN(other, voterIds[last[node]]) -> voters[last[node]] & ~LISTING(other, 31) :
-                                                          voters[last[node]] | LISTING(other, mark[other])), 0); changes++)
-  od
+  do :: STEP(change(node, (voters[last[node]] | present[1 << other]), 0); changes++) od
+}
+
+active [NODES * NODES] proctype removing() provided (changes < CHANGES && role[NODE] == LEADER && HAS_OTHER) {
+  byte node = NODE, other = NUMBER(NODES);
+  do :: STEP(change(node, (voters[last[node]] & ~(31 << 5 * other)), 0); changes++) od
 }
 #endif
 
@@ -111,7 +119,7 @@ active [NODES * NODES] proctype changing() provided (changes < CHANGES && role[N
 active [NODES] proctype adopting() provided (NODE == 0 && adoptions < ADOPTIONS && entries > 0) {
   byte node;
   do
-  :: STEP(for (node : 0 .. NODES - 1) { adopt(node, last[node], history[node], term[node]) }; adoptions++)
+  :: STEP(for (node : 0 .. NODES - 1) { adopt(node, last[node], history[node], term[node]) }; noteMarks(); adoptions++)
   od
 }
 #endif
@@ -132,6 +140,7 @@ init {
       first[node] = (IN(node, FIRST) -> FIRST : 0);
       if :: BEGUN && IN(node, FIRST) -> useRecord(node); holdCharter(node, 1, (BEGUN == 2), true) :: else fi
     };
+    noteMarks();
     isStarted = true
   }
 }

@@ -153,7 +153,7 @@ inline win(n) {
     promise(leaderHasCommittedEntries, !CURRENT(last[n]) || !OWED(x, history[n], term[n]) || HOLDS(last[n], x))
   };
   enter(n, term[n]); isLed[history[n]] = true;
-  if :: entries < ENTRIES -> role[n] = ELECTED; extend(n, VOTERS(n), outgoing[last[n]], false) :: else fi
+  if :: entries < ENTRIES -> role[n] = ELECTED; list = VOTERS(n); extend(n, list, outgoing[last[n]], false) :: else fi
 }
 
 inline append(n) {
@@ -326,7 +326,7 @@ inline dropCharter(n, c) {
 /* The hosts have recorded their first folders. The charter is open at once, but not promised. */
 inline useRecord(n) {
   when(last[n] == 0 && charter[n] == 0 && mark[n] == 1 && IN(n, first[n]));
-  findCharter(ONES(first[n]), 0);
+  list = ONES(first[n]); findCharter(list, 0);
   holdCharter(n, k, false, true)
 }
 
@@ -341,7 +341,7 @@ inline dropLog(n, c) {
 /* The operator makes n's folder the only voter. The other nodes may go on as a group of their own. */
 inline recover(n, t) {
   when(last[n] != 0 && t > highestTerm && entries < ENTRIES);
-  enter(n, t); extend(n, LISTING(n, mark[n]), 0, true);
+  enter(n, t); list = LISTING(n, mark[n]); extend(n, list, 0, true);
   recoveryOf[entries] = term[n]; latestRecovery = term[n]; current = 0
 }
 

@@ -54,6 +54,10 @@ export class Numbers {
     return this.#entries.length + 1;
   }
 
+  latestHistoryWith({ index, term }: Position): HistoryId {
+    return this.#entries.findLast((one) => one.index === index && one.term === term)?.history;
+  }
+
   /** The last entry that the leader of this term has appended. */
   lastOfTerm(history: HistoryId, term: number): number {
     return this.#entries.findLastIndex((one) => one.history === history && one.term === term) + 1;

@@ -113,9 +113,9 @@ export class Recorder {
       if (s.charter?.isOpen) this.#add(s, "useRecord");
       if (s.charter?.isOpen) numbers.addCharter(s.charter.charter!.groupId);
     } else if (beginning === "restore" || beginning === "adopt")
-      this.#add(s, beginning, this.#entryAt(s, s.log.lastIndex), numbers.charter(logIdOf(s)), s.term);
+      this.#add(s, beginning, this.#entryAt(s, s.log.lastIndex), numbers.charter(this.#historyOf(s)), s.term);
     else if (beginning === "recover") {
-      numbers.addEntry(logIdOf(s), s.log.last);
+      numbers.addEntry(this.#historyOf(s), s.log.last);
       this.#add(s, "recover", s.term);
     } else this.#add(s, "stepDown", s.term);
   }
@@ -131,7 +131,7 @@ export class Recorder {
       const isPassedOn = message.body!.$case === "rollCall";
       this.#add(s, isPassedOn ? "promiseCharter" : "takeCharter", numbers.charter(groupId));
     } else if (!before?.isPromised || before.charter!.groupId !== groupId) {
-      numbers.addCharter(groupId, logIdOf(s));
+      numbers.addCharter(groupId, this.#historyOf(s));
       this.#add(s, "draft", this.#list(configuration!.voters) | this.#list(configuration!.outgoing));
     } else if (adoption === undefined) this.#add(s, "openCharter");
     else {
@@ -177,7 +177,7 @@ export class Recorder {
   #recordLeader(s: State, was: Seen): void {
     if (s.commit > was.commit) this.#add(s, "commit", this.#entryAt(s, s.commit));
     for (let index = was.last.index + 1; index <= s.log.lastIndex; index++) {
-      this.numbers.addEntry(logIdOf(s), { index, term: s.log.term(index)! });
+      this.numbers.addEntry(this.#historyOf(s), { index, term: s.log.term(index)! });
       const members = s.history.at(index);
       const { voters, outgoing } = members.configuration;
       if (was.role !== "leader" && index === was.last.index + 1) this.#add(s, "win");
@@ -210,7 +210,12 @@ export class Recorder {
     return voters.reduce((list, voter) => list | listing(voter), 0);
   }
 
+  /** A folder that knows of no commit forgets its history when it promises an adoption. */
+  #historyOf(s: State): number | undefined {
+    return logIdOf(s) ?? this.numbers.latestHistoryWith(s.log.last);
+  }
+
   #entryAt(s: State, index: number): number {
-    return this.numbers.entry(logIdOf(s), { index, term: s.log.term(index) ?? 0 });
+    return this.numbers.entry(this.#historyOf(s), { index, term: s.log.term(index) ?? 0 });
   }
 }

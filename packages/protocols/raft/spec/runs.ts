@@ -1,6 +1,7 @@
 // Seeded runs of the real members in the simulator, with the faults and the operator's calls that group.pml describes.
 import type { NodeId, Random } from "@coterie/host";
 import { type Command, Registers } from "@coterie/log-engine/contract";
+import { sleepUntil } from "@coterie/node-kit";
 import { World } from "@coterie/simulation";
 import type { Step } from "@coterie/test-support/spin";
 import { createRaft, FirstMembersError, type Raft, recoverQuorum } from "../src/index.ts";
@@ -64,7 +65,7 @@ class Run {
         };
         if (this.unopened.has(host.id)) {
           const earlier = await createRaft(host, { ...options, group: "earlier", stateMachine: new Registers() });
-          await host.clock.sleep(15 * electionTimeoutMs);
+          await sleepUntil(host.clock, host.clock.now() + 15 * electionTimeoutMs);
           await earlier.close();
           this.unopened.delete(host.id);
         }
@@ -83,7 +84,7 @@ class Run {
     // This node has other first voters than the rest.
     this.#hasMisfit = seed % 7 === 0;
     if (this.#hasMisfit) this.#lists.set("n4", ["n1", "n4"]);
-    if (seed % 4 === 2) for (const id of first) this.unopened.add(id);
+    if (seed % 4 === 2) for (const id of ids) this.unopened.add(id);
   }
 
   get hasFailed(): boolean {

@@ -84,7 +84,9 @@ function offerLeading(g: Group, node: Node, offer: Offer): void {
   for (const change of run.changes < scene.changes ? changesOf(g, node) : [])
     offer(`${name} changes the voters to ${describe(change)}`, () => {
       run.changes++;
-      run.mayWait |= run.isMending;
+      // The leader may list a folder that it has heard, and that is lost by now.
+      const isLost = ({ id, folder }: Node): boolean => Boolean(change.marks![id]) && !g.counts(change.marks![id], folder);
+      if (run.isMending || (scene.progress && run.faults && g.nodes.some(isLost))) run.mayWait = 1;
       append(g, node, change);
     });
 }

@@ -55,7 +55,7 @@ const holding: readonly Search[] = [
   group("running, a witness, Paxos", { ...running, faults: 1, restores, witness, paxos, progress }),
   group("running, one voter commits", { ...running, faults: 2, restores, commitQuorum: 1 }),
   group("running, all voters commit", { ...running, faults: 2, restores, commitQuorum: 3 }),
-  group("running, five voters", { ...running, nodes: 5, voters: 5, faults: 1, terms: 1, rounds: 1 }),
+  group("running, four voters", { ...running, nodes: 4, voters: 4, faults: 1, terms: 1, rounds: 1, progress }),
   group("changes, a fault", { ...running, changes: 1, faults: 1, progress }),
   group("changes, a learner", { ...running, nodes: 4, changes: 1, faults: 1, terms: 1, progress }),
   group("changes, Paxos", { ...running, changes: 2, paxos, progress }),
