@@ -29,6 +29,8 @@ export interface Specification<Planted extends Bug = Bug> {
 /** Runs of the real code. */
 export interface Runs {
   readonly kinds: readonly string[];
+  /** The kinds of steps that the runs need not take. */
+  readonly rareKinds: readonly string[];
   record(seed: number): Promise<Step[]>;
 }
 
@@ -47,21 +49,20 @@ export function search(
 /** Replays the runs of the seeds from 1 on. `missed`: the kinds of steps that no run took. */
 export async function replay(
   verifier: Verifier,
-  { kinds, record }: Runs,
+  { kinds, rareKinds, record }: Runs,
   seeds: number,
 ): Promise<{ readonly rejections: string[]; readonly missed: string[]; readonly text: string }> {
   const rejections: string[] = [];
-  const missed = new Set(kinds.filter((kind) => kind !== "fail"));
-  let [taken, excused] = [0, 0];
+  const missed = new Set(kinds.filter((kind) => !rareKinds.includes(kind)));
+  let taken = 0;
   for (let seed = 1; seed <= seeds; seed++) {
     const steps = await record(seed);
-    const { rejection, isExcused } = verifier.replay(kinds, steps);
+    const rejection = verifier.replay(kinds, steps);
     if (rejection) rejections.push(`seed ${seed}: ${rejection}`);
     for (const [kind] of steps) missed.delete(kind);
     taken += steps.length;
-    excused += Number(isExcused);
   }
-  const text = `${seeds} runs with ${taken} steps, of which ${excused} runs have broken an assumption`;
+  const text = `${seeds} runs with ${taken} steps`;
   return { rejections, missed: [...missed], text };
 }
 
@@ -78,7 +79,7 @@ export async function hunt(
   try {
     let seed = 0;
     for await (const line of createInterface(child.stdout)) {
-      const { rejection } = verifier.replay(kinds, JSON.parse(line) as Step[]);
+      const rejection = verifier.replay(kinds, JSON.parse(line) as Step[]);
       seed++;
       if (rejection) return `seed ${seed}: ${rejection.split(", after ")[0]}`;
     }

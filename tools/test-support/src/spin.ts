@@ -52,13 +52,10 @@ export class Verifier implements Disposable {
   }
 
   /**
-   * Replays a run. `kinds` has the names of the steps in the order of their numbers. `rejection` describes the first step that
-   * the specification does not allow. `isExcused`: the run has broken an assumption, so some promises were not checked.
+   * Replays a run. `kinds` has the names of the steps in the order of their numbers. Describes the first step that the
+   * specification does not allow, if there is one.
    */
-  replay(
-    kinds: readonly string[],
-    steps: readonly Step[],
-  ): { readonly rejection: string | undefined; readonly isExcused: boolean } {
+  replay(kinds: readonly string[], steps: readonly Step[]): string | undefined {
     const lines = steps.map(([name, ...args]) =>
       [kinds.indexOf(name) + 1, ...args, ...Array(argumentsMax - args.length).fill(0)].join(" "),
     );
@@ -70,11 +67,7 @@ export class Verifier implements Disposable {
         `The replay has ended after ${taken} of ${steps.length} steps:\n${output.slice(-2_000)}`,
       );
     const latest = steps.slice(Math.max(0, taken - 12), taken).map(([name, ...args]) => `${name}(${args})`);
-    return {
-      rejection:
-        violated && `${violated} is false at step ${taken}, ${latest.pop()}, after ${latest.join(" ")}`,
-      isExcused: output.includes("@end excused"),
-    };
+    return violated && `${violated} is false at step ${taken}, ${latest.pop()}, after ${latest.join(" ")}`;
   }
 
   #run(command: string, args: readonly string[], input = ""): string {

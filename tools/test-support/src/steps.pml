@@ -9,17 +9,13 @@
 /* Whether P(m, n) holds for some node m. */
 #define SOME(P, n)      (P(0, n) || P(1, n) || P(2 % NODES, n) || P(3 % NODES, n))
 
-/* Set once a replayed run has broken an assumption. The rules still apply to such a run, but the promises do not. */
-bool isExcused;
-
 /* Spin prints the condition of a failed assertion, so the condition is a variable with a telling name. */
-#define promise(name, holds) name = (holds) || isExcused; assert(name)
+#define promise(name, holds) name = (holds); assert(name)
 
 #ifdef REPLAY
 hidden byte stepIsAllowed, stateMatches;
-#define when(rule)                     stepIsAllowed = (rule); assert(stepIsAllowed)
-#define whenAssuming(rule, assumption) when(rule); isExcused = isExcused || !(assumption)
-#define expect(state)                  stateMatches = (state); assert(stateMatches)
+#define when(rule)    stepIsAllowed = (rule); assert(stepIsAllowed)
+#define expect(state) stateMatches = (state); assert(stateMatches)
 
 /* A recorded step is a line of numbers on standard input: its kind, and its arguments. The kind is 0 at the end. */
 int kind, arg[11];
@@ -28,12 +24,11 @@ inline readStep() {
     int i;
     if (scanf("%d", &now.kind) != 1) now.kind = 0;
     for (i = 0; i < 11 && now.kind != 0; i++) scanf("%d", &now.arg[i]);
-    puts(now.kind != 0 ? "@step" : now.isExcused ? "@end excused" : "@end");
+    puts(now.kind != 0 ? "@step" : "@end");
   }
 }
 #else
-#define when(rule)                     (rule)
-#define whenAssuming(rule, assumption) ((rule) && (assumption))
+#define when(rule) (rule)
 
 /* A search with a GOAL fails when it reaches that state. This proves that the promises are not kept for lack of steps. */
 #ifdef GOAL

@@ -46,7 +46,12 @@ const searches: readonly Search[] = [
   ...scenario("restored", { RESTORES: 1, ENTRIES: 3 }, "mark[1] == 2 && COMMITTED(3) && configOf[3] == 3", {
     NO_NEW_MARK: "oneLeaderPerTerm",
   }),
-  ...scenario("changes", { WIPES: 1, CHANGES: 2, ENTRIES: 3 }, "changes == 2 && COMMITTED(3) && wipes == 1", {}),
+  ...scenario(
+    "changes",
+    { WIPES: 1, CHANGES: 2, ENTRIES: 3 },
+    "changes == 2 && COMMITTED(3) && wipes == 1",
+    {},
+  ),
   ...scenario("adoption", { ADOPTIONS: 1, CHARTERS: 3, TERMS: 3, ENTRIES: 3 }, "current == 2", {
     NO_LATEST_LOG: "committedEntriesStay",
   }),

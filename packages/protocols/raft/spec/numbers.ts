@@ -48,7 +48,9 @@ export class Numbers {
     if (index === 0) return 0;
     // An adopted log begins with the entries of earlier histories.
     for (let id = history; id !== undefined; id = this.#parents.get(id)) {
-      const found = this.#entries.findIndex((one) => one.history === id && one.index === index && one.term === term);
+      const found = this.#entries.findIndex(
+        (one) => one.history === id && one.index === index && one.term === term,
+      );
       if (found >= 0) return found + 1;
     }
     return this.#entries.length + 1;

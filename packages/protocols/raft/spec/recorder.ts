@@ -53,7 +53,8 @@ function look(s: State): Seen {
   return { term, vote, role, last: log.last, commit, isBound: groupIdOf(s) !== undefined };
 }
 
-const historyIn = (message: Received | undefined): number | undefined => message?.groupId ?? message?.charterId;
+const historyIn = (message: Received | undefined): number | undefined =>
+  message?.groupId ?? message?.charterId;
 
 export class Recorder {
   /** Raft, with cores that report to this recorder. */
@@ -109,7 +110,11 @@ export class Recorder {
     const beginning = this.beginnings.get(s.id);
     this.beginnings.delete(s.id);
     if (beginning === "wipe") {
-      this.#add(s, "wipe", s.members.voters.reduce((set, id) => set | (1 << numberOf(id)), 0));
+      this.#add(
+        s,
+        "wipe",
+        s.members.voters.reduce((set, id) => set | (1 << numberOf(id)), 0),
+      );
       if (s.charter?.isOpen) this.#add(s, "useRecord");
       if (s.charter?.isOpen) numbers.addCharter(s.charter.charter!.groupId);
     } else if (beginning === "restore" || beginning === "adopt")
@@ -168,7 +173,8 @@ export class Recorder {
       this.#add(s, "follow", leaders, this.#entryAt(s, s.log.lastIndex));
     }
     const follows = (role: string): boolean => role !== "leader" && role !== "candidate";
-    if (follows(s.role) && !hasVoted && (s.term !== was.term || !follows(was.role))) this.#add(s, "stepDown", s.term);
+    if (follows(s.role) && !hasVoted && (s.term !== was.term || !follows(was.role)))
+      this.#add(s, "stepDown", s.term);
     life.seen = look(s);
     if (life.seen.isBound && !was.isBound) this.#add(s, "bind");
     this.#recordState(s, this.steps.length > count);

@@ -64,7 +64,11 @@ class Run {
           commandBytesMax: 16_384,
         };
         if (this.unopened.has(host.id)) {
-          const earlier = await createRaft(host, { ...options, group: "earlier", stateMachine: new Registers() });
+          const earlier = await createRaft(host, {
+            ...options,
+            group: "earlier",
+            stateMachine: new Registers(),
+          });
           await sleepUntil(host.clock, host.clock.now() + 15 * electionTimeoutMs);
           await earlier.close();
           this.unopened.delete(host.id);

@@ -8,7 +8,7 @@ import { specification } from "../spec/checks.ts";
 const { file, searches } = specification;
 const withSpin = needs("spin", hasSpin, test.serial);
 
-withSpin("the specification keeps its promises in every state with one restored disk", (t) => {
-  const { isAsExpected, text } = search(file, searches.find(({ name }) => name === "one restored")!);
+withSpin("the specification keeps its promises in every state with one restored folder", (t) => {
+  const { isAsExpected, text } = search(file, searches.find(({ name }) => name === "restored")!);
   t.true(isAsExpected, text);
 });

@@ -59,7 +59,8 @@ function isFragile(g: Group, node: Node, copy: Log): boolean {
   if (copy !== empty && copy.history !== acknowledged.history) return true;
   const logs = [acknowledged, ...g.nodes.map((one) => g.logOf(one)).filter((log) => !has(acknowledged, log))];
   const isTight = (marks: Marks): boolean =>
-    2 * (marks.filter((mark) => mark && mark !== noFolder && mark !== anyFolder).length - 1) <= marks.filter(Boolean).length;
+    2 * (marks.filter((mark) => mark && mark !== noFolder && mark !== anyFolder).length - 1) <=
+    marks.filter(Boolean).length;
   if (logs.some(({ marks, old }) => isTight(marks) || (old && isTight(old)))) return true;
   // A witness votes only for a member that has its entries.
   return (

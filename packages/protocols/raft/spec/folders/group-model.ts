@@ -85,7 +85,8 @@ function offerLeading(g: Group, node: Node, offer: Offer): void {
     offer(`${name} changes the voters to ${describe(change)}`, () => {
       run.changes++;
       // The leader may list a folder that it has heard, and that is lost by now.
-      const isLost = ({ id, folder }: Node): boolean => Boolean(change.marks![id]) && !g.counts(change.marks![id], folder);
+      const isLost = ({ id, folder }: Node): boolean =>
+        Boolean(change.marks![id]) && !g.counts(change.marks![id], folder);
       if (run.isMending || (scene.progress && run.faults && g.nodes.some(isLost))) run.mayWait = 1;
       append(g, node, change);
     });
