@@ -28,7 +28,10 @@ const marks: readonly PlantedBug[] = [
     "copy-keeps-its-mark",
     "votes and counts with a restored folder, as if nothing were missing",
     "core/folders/own-folder.ts",
-    { find: "if (isJustRecovered(recovered, stored.term)) return", replace: "if (!isAdopted) return" },
+    {
+      find: "if (found.restoredAt === restoredAt) return found;",
+      replace: "if (found.restoredAt === restoredAt || !isAdopted) return found;",
+    },
     20,
     "raft-folders",
   ),
@@ -53,8 +56,8 @@ const marks: readonly PlantedBug[] = [
     "reports an emptied voter as ready before its vote is committed",
     "core/folders/own-folder.ts",
     {
-      find: "const isListed = members.lists(id, folder);",
-      replace: "const isListed = members.lists(id, folder) || members.markOf(id) === folder.mark;",
+      find: " || commit === 0 || members.index > commit) return;",
+      replace: " || commit === 0) return;",
     },
     60,
     "raft-folders",
@@ -68,8 +71,8 @@ const beginnings: readonly PlantedBug[] = [
     "lets a majority of empty folders begin a history",
     "core/folders/founding.ts",
     {
-      find: "if (options.needsAllFounders === false) beginWithMajority(s);",
-      replace: "if (true) beginWithMajority(s);",
+      find: "if (options.needsAllFounders === false) beginWithMajority(",
+      replace: "if (true) beginWithMajority(",
     },
     20,
     "raft-histories",

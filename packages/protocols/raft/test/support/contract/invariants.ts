@@ -82,6 +82,8 @@ function survives({ id, now, before, isNewProcess, log }: View): string | undefi
   }
   const { stableIndex, stableTerm } = before;
   if (stableIndex <= now.baseIndex || log.term(stableIndex) === stableTerm) return undefined;
+  // A snapshot that was stored just before the crash replaces a rival log.
+  if (log.base.term > stableTerm) return undefined;
   return `${id} restarts without its entry ${stableIndex} of term ${stableTerm}, which was durable`;
 }
 

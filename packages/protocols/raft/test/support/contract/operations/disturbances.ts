@@ -116,9 +116,12 @@ export const rivalLog: Action = async (site, random, group) => {
   const next = (): NodeId | undefined => site.leaders(group).find((id) => id !== rival);
   if (!(await site.until(() => next() !== undefined, 3_000))) return reconnect();
   burst(site, next()!, group, 25);
-  await site.rest(300);
+  // A leader keeps the entries that a member lacks until that member is overdue.
+  await site.rest(700);
+  await site.ask(next() ?? rival, group, (member, wait) => member.takeSnapshot(wait), 500);
   const point = pick(random, ["after-snapshot-commit", "after-snapshot-commit", "before-snapshot-commit"]);
   world.points.trap(rival, `${site.operated.name}:${point}`, 1, () => {
+    site.stage.count("rival-log");
     const crash = (): void => bounce(site, random, rival);
     if (random.float() < 0.5) crash();
     else world.at(world.now + random.float() * 2, crash);

@@ -86,6 +86,8 @@ export class Group {
   readonly #earlier: Map<string, Era | undefined> = new Map();
   /** A recovery keeps the id of a history, but continues above these terms. */
   readonly #recoveries: number[] = [];
+  /** The members that report a lost vote. */
+  readonly #waiting: WeakSet<Inspectable> = new WeakSet();
   #eras = 0;
   #seen = { folder: {}, history: "" };
 
@@ -152,9 +154,25 @@ export class Group {
     if (history === undefined) return;
     this.#histories.add(history);
     if (is.role === "leader" && log.term(commitIndex) === term) this.#observeLeader(is, history);
+    if (history !== this.era.history || folder !== this.folder(id)) return;
+    if (members.index <= commitIndex) this.#observeCommitted(members);
+    const hasWaited = this.#waiting.delete(member);
+    if (is.lostDiskSeenBy.length > 0) this.#waiting.add(member);
+    else if (hasWaited && this.lacksVote(id))
+      this.#require("ready too soon", `${id} no longer reports its lost vote`);
+  }
+
+  /** Whether a node is a voter, but the vote of its folder is not committed. */
+  lacksVote(id: NodeId): boolean {
+    const { members } = this.era;
+    const { identity } = this.folder(id);
+    const voters = [...(members?.configuration.voters ?? []), ...(members?.configuration.outgoing ?? [])];
+    return voters.some((voter) => voter.id === id && !(identity && lists(voter, identity)));
+  }
+
+  #observeCommitted(members: Members): void {
     const { era } = this;
-    if (history !== era.history || members.index > commitIndex || members.index <= (era.members?.index ?? -1))
-      return;
+    if (members.index <= (era.members?.index ?? -1)) return;
     era.members = members;
     const returned = members.all.find((other) => members.index > (era.removed.get(other) ?? members.index));
     this.#require(
@@ -191,9 +209,7 @@ export class Group {
     // A witness and a full member cannot use each other's log.
     if (name === "GroupStateError") return this.hasOtherRole(id, folder);
     if (name !== "FirstMembersError" && name !== "DivergedError") return false;
-    if (folder.apart || (this.isForeign(folder.origin) && !this.era.heirs.includes(folder))) return true;
-    // Without a leader, no node can tell which of two histories is wanted.
-    return !this.mustWork() && this.where((other) => this.isForeign(other.origin)).length > 0;
+    return folder.apart !== undefined || (this.isForeign(folder.origin) && !this.era.heirs.includes(folder));
   }
 
   hasOtherRole(id: NodeId, folder: Folder): boolean {

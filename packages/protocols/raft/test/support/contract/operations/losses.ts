@@ -2,7 +2,7 @@
 import type { NodeId, Random } from "@coterie/host";
 import type { LeaderInspection } from "@coterie/log-engine";
 import { pick, shuffle } from "@coterie/simulation";
-import { type Action, bounce, delayLastMessages, isolate, lasts } from "./disturbances.ts";
+import { type Action, bounce, delayLastMessages, isolate, lasts, transfer } from "./disturbances.ts";
 import { adoptAll, afterLoss, backUp, type Copy, destroy, reopen, replace } from "./folders.ts";
 import { Era, type Group, isWitness } from "./group.ts";
 import { remove } from "./members.ts";
@@ -142,16 +142,7 @@ async function awaitReady(site: Site, id: NodeId, groups: readonly Group[]): Pro
       if (site.world.now > endMs || site.stage.stop()) return false;
       await site.rest(20);
     }
-    const { voters, outgoing } = group.era.members!.configuration;
-    const { identity } = group.folder(id);
-    if (
-      [...voters, ...outgoing].some(
-        (voter) =>
-          voter.id === id &&
-          voter.mark !== identity!.mark &&
-          !(voter.mark === undefined && identity!.isOriginal),
-      )
-    )
+    if (group.lacksVote(id))
       site.stage.violate(
         "ready too soon",
         `group ${group.name}: ${id} is ready, but its vote is not committed`,
@@ -209,6 +200,11 @@ export const adoptOne: Action = async (site, random, group) => {
 export const restoreAll: Action = async (site, random, group) => {
   const { world } = site;
   site.stage.count("restore-all");
+  // The terms of the new history must exceed those of elections that no copy has seen.
+  for (let i = pick(random, [0, 3]); i > 0; i--) {
+    transfer(site, random, group);
+    await site.rest(50);
+  }
   const emptyShare = pick(random, [0, 0, 0.3, 1]);
   const copies = world.ids.map((id) =>
     random.float() < emptyShare ? undefined : drawCopy(site, random, id),
