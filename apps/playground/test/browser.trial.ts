@@ -204,7 +204,7 @@ inBrowser(
 );
 
 inBrowser("the caption says that an action has left the story, and Undo returns to it", async (t) => {
-  const page = await open(t, `${home}/paxos/#story=alone&at=600`, 360);
+  const page = await open(t, `${home}/paxos/#story=alone&at=20500`, 360);
   const time = await page.locator(".transport time").textContent();
   await button(page, "n1 → n3: prepare 1.n1").click();
   await button(page, "Drop").click();
@@ -222,7 +222,7 @@ inBrowser("the caption says that an action has left the story, and Undo returns 
   await page.getByText("Phase 1: n1 picks").waitFor();
   t.is(await page.locator(".transit li").count(), 4);
   t.is(await page.locator(".transport time").textContent(), time);
-  t.is(new URL(page.url()).hash, "#story=alone&at=600");
+  t.is(new URL(page.url()).hash, "#story=alone&at=20500");
   t.is(await button(page, "Undo").count(), 0);
 });
 
@@ -265,9 +265,9 @@ inBrowser(
 );
 
 inBrowser("a link to a moment stays there, and each message points to its receiver", async (t) => {
-  const page = await open(t, `${home}/paxos/#story=alone&at=600`, 1_280, { hasMotion: true });
+  const page = await open(t, `${home}/paxos/#story=alone&at=20500`, 1_280, { hasMotion: true });
   await pass(page, 1_000);
-  t.is(await timeOf(page), 600);
+  t.is(await timeOf(page), 20_500);
   for (const id of ["n2", "n3", "n4", "n5"]) {
     const { x, y, width } = (await button(page, id).locator(".halo").boundingBox())!;
     // The tip of the arrowhead is on its own x-axis.

@@ -36,7 +36,7 @@ test.serial("a link repeats its faults, and an action changes nothing before it"
 });
 
 test.serial("the end of a fault does not undo the reader's actions", async (t) => {
-  const { recording } = await open("#faults=crashes&actions=200:crash:n1,200:cut:n2");
+  const { recording } = await open("#faults=crashes&actions=20200:crash:n1,20200:cut:n2");
   t.notRegex(eventsOf(recording), /n1 starts/);
   t.is(recording.frames.at(-1)!.cuts.length, 4);
 });

@@ -28,15 +28,15 @@ test.serial(
 test.serial(
   "dropping or delaying a message changes neither the past nor the message's position",
   async (t) => {
-    const { recording } = await open("#actions=200:propose:n1");
+    const { recording } = await open("#actions=20200:propose:n1");
     const first = recording.messages[0]!;
     for (const verb of ["drop", "delay"]) {
-      const changed = (await open(`#actions=200:propose:n1,600:${verb}:${first.id}`)).recording;
-      const [message, ...others] = changed.messages.filter(({ sentAt }) => sentAt < 600);
-      t.deepEqual(others, recording.messages.filter(({ sentAt }) => sentAt < 600).slice(1));
-      t.true(Math.abs(progressOf(message!, 600) - progressOf(first, 600)) < 0.1);
-      t.is(progressOf(message!, 3_000), progressOf(message!, 600));
-      t.is(Math.round(message!.endAt), Math.round(verb === "drop" ? 600 : first.endAt + 5_000));
+      const changed = (await open(`#actions=20200:propose:n1,20600:${verb}:${first.id}`)).recording;
+      const [message, ...others] = changed.messages.filter(({ sentAt }) => sentAt < 20_600);
+      t.deepEqual(others, recording.messages.filter(({ sentAt }) => sentAt < 20_600).slice(1));
+      t.true(Math.abs(progressOf(message!, 20_600) - progressOf(first, 20_600)) < 0.1);
+      t.is(progressOf(message!, 23_000), progressOf(message!, 20_600));
+      t.is(Math.round(message!.endAt), Math.round(verb === "drop" ? 20_600 : first.endAt + 5_000));
       t.is(message!.reach === 1, verb === "delay");
       t.is(message!.isDropped ?? false, verb === "drop");
     }
@@ -68,16 +68,16 @@ test.serial("a damaged link says what is wrong", async (t) => {
     "#story=nothing": /no story "nothing"/,
     "#setup=__proto__": /no setup "__proto__"/,
     "#story=alone&seed=2": /names a story, and also/,
-    "#actions=200": /"200" is incomplete/,
-    "#actions=200:cras": /"cras" is not possible/,
-    "#actions=200:crash:n9": /"crash n9" is not possible/,
-    "#actions=200:propose": /"propose" is not possible/,
-    "#actions=200:cut:n1:n1": /not possible/,
-    "#actions=200:drop:1": /"drop 1" is not possible at 200 ms/,
-    "#actions=200:propose:n1,5000:drop:2": /"drop 2" is not possible at 5000 ms/,
-    "#actions=300:crash:n1,200:crash:n2": /in the order of time/,
-    "#actions=999999:crash:n1": /from 100 to 60100 ms/,
-    [`#actions=${"200:crash:n1,".repeat(201)}`]: /more than 200 actions/,
+    "#actions=20200": /"20200" is incomplete/,
+    "#actions=20200:cras": /"cras" is not possible/,
+    "#actions=20200:crash:n9": /"crash n9" is not possible/,
+    "#actions=20200:propose": /"propose" is not possible/,
+    "#actions=20200:cut:n1:n1": /not possible/,
+    "#actions=20200:drop:1": /"drop 1" is not possible at 20200 ms/,
+    "#actions=20200:propose:n1,25000:drop:2": /"drop 2" is not possible at 25000 ms/,
+    "#actions=20300:crash:n1,20200:crash:n2": /in the order of time/,
+    "#actions=999999:crash:n1": /from 20000 to 80000 ms/,
+    [`#actions=${"20200:crash:n1,".repeat(201)}`]: /more than 200 actions/,
   };
   for (const [hash, message] of Object.entries(damaged))
     await t.throwsAsync(open(hash), { name: "LinkError", message }, hash);

@@ -152,7 +152,7 @@ const claims: Record<string, (t: ExecutionContext, at: Caption) => void> = {
     );
   },
   "paxos compete"(t, at) {
-    t.true(at(3).inTransit.filter(({ what }) => what === "refused: has promised 1.n5").length >= 3);
+    t.true(at(3).inTransit.filter(({ what }) => what === "refused: has promised 2.n5").length >= 3);
     t.true(at(4).events.includes("n1 answers its caller: blue"));
   },
   "paxos adopt"(t, at) {

@@ -68,6 +68,9 @@ function describe(_: string, { body: { $case: type, value } }: { body: OneOf<unk
     body: { type, ...fields },
   });
   switch (type) {
+    case "rollCall":
+    case "standing":
+      return say("founding", type === "rollCall" ? "roll call: who has data?" : "answers the roll call", {});
     case "prepare":
     case "refused": {
       const ballot = ballotOf(value as Ballot);
@@ -217,7 +220,7 @@ const stories: Story<State>[] = [
     async play(d) {
       d.say("n1 will propose red. A moment later, n5 will propose blue.");
       await d.act("propose", "n1");
-      await d.wait(750);
+      await d.wait(1_000);
       await d.act("propose", "n5");
       await d.untilSent(({ what }) => what.startsWith("accept red"));
       d.say(
@@ -267,9 +270,11 @@ const paxos: Setup<Node, State> = {
   groups: [{ nodes }],
   latencyMs: 800,
   jitterMs: 30,
-  fromMs: 100,
-  toMs: 60_100,
-  topics: ["phase 1", "phase 2", "results", "refusals"],
+  // The acceptors have founded the synod by then.
+  fromMs: 20_000,
+  toMs: 80_000,
+  topics: ["phase 1", "phase 2", "results", "refusals", "founding"],
+  hidden: ["founding"],
   hasDisks: true,
   commands: [
     { verb: "propose", label: "Propose its color" },

@@ -5,7 +5,7 @@ import type { Frame, Look, Mark, Message, Recording } from "../recording.ts";
 import { planClients } from "./clients.ts";
 import { Cuts } from "./cuts.ts";
 import { RandomFaults } from "./faults.ts";
-import type { Context, Model, Sent, Setup } from "./setup.ts";
+import type { Context, Description, Model, Sent, Setup } from "./setup.ts";
 
 /** How long the action `delay` holds a message back. */
 const delayMs = 5_000;
@@ -16,6 +16,12 @@ function readable(_: string, value: unknown): unknown {
   if (value.every((byte) => byte >= 32 && byte < 127)) return String.fromCharCode(...value);
   return `0x${Array.from(value, (byte) => byte.toString(16).padStart(2, "0")).join("")}`;
 }
+
+/** Before a group begins, the hosts ask each other whether they have it. */
+const aboutGroups = (message: unknown): Description => ({
+  topic: "founding",
+  what: (message as { type: string }).type === "question" ? "asks for the host's groups" : "tells its groups",
+});
 
 /** A message without a channel is the transport's own: it asks which node has an address. */
 const readingOf = ({ channel, text = "" }: TraceEntry): Reading =>
@@ -63,7 +69,13 @@ export class Run<Node, State> {
       start: (host) => this.#model.start(host),
       observe: (node, id) => this.#observe(node, id),
       describe: (channel, message) => {
-        const { topic, what, body = message } = this.#model.describe(channel, message as never);
+        const {
+          topic,
+          what,
+          body = message,
+        } = channel === "host/register"
+          ? aboutGroups(message)
+          : this.#model.describe(channel, message as never);
         return JSON.stringify({ topic, what, body: JSON.stringify(body, readable) });
       },
     });

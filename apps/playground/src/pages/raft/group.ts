@@ -90,11 +90,10 @@ function describe(channel: string, { term, body }: { term: number; body?: OneOf 
       const proposals = (value.proposals as Entry[]).map(({ data }) => commandOf(data));
       return say("clients", `forwards ${proposals.join(", ")}`, { proposals });
     }
+    case "rollCall":
+      return say("founding", "roll call: who has data?");
     default:
-      return say(
-        type.startsWith("greeting") ? "greetings" : "clients",
-        type.replace(/[A-Z]/g, " $&").toLowerCase(),
-      );
+      return say("clients", type.replace(/[A-Z]/g, " $&").toLowerCase());
   }
 }
 
@@ -280,8 +279,8 @@ export const common = {
   jitterMs: 30,
   fromMs: 4_000,
   toMs: 124_000,
-  topics: ["elections", "heartbeats", "log", "clients", "greetings", "probes"],
-  hidden: ["greetings", "probes"],
+  topics: ["elections", "heartbeats", "log", "clients", "founding", "probes"],
+  hidden: ["founding", "probes"],
   hasDisks: true,
   commands: [
     { verb: "write", label: "Write x" },
