@@ -149,7 +149,7 @@ export class Operator {
   #empty(id: NodeId, random: Random): void {
     const { all, ids } = this.#machines;
     // The founders alone would look like a new cluster once all have lost their folders.
-    const listsAll = ids.join() !== founders.join();
+    const listsAll = ids.join() !== founders.join() || !founders.includes(id);
     Object.assign(all.get(id)!, { folder: {}, life: {}, founds: random.float() < 0.7, listsAll });
   }
 

@@ -647,8 +647,9 @@ test("the log names a wrong secret or cluster name on a first start and on a res
 test("a bad value is refused by its variable's name, and the secret is never printed", async (t) => {
   const cluster = await Deployment.create(t, ["transport"]);
   const { machines, secret, app } = cluster;
-  await Promise.all(["n2", "n3"].map((id) => cluster.start(id).ready()));
-  await cluster.nodes.n3.stop();
+  await cluster.found();
+  for (const id of ["n1", "n3"]) await cluster.nodes[id].stop();
+  await cluster.newMachine("n1");
   const own = `n1=${machines.n1.address}`;
   const refused = {
     COTERIE_ID: ["", '"n1"', `n1 ${secret}`],
