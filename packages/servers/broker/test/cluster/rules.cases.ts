@@ -40,7 +40,7 @@ test("a cluster with older rules gets the floor before any other entry, although
 test("rules above the floor wait for a member that is down", async (t) => {
   const log = (host, options) => {
     Object.assign(options.stateMachine, { version: rulesFloor + 1 });
-    return createRaft(host, options);
+    return createRaft(host, { ...options, needsAllFounders: false });
   };
   const world = await startBrokers(3, { log }, 0);
   world.crash("n3");

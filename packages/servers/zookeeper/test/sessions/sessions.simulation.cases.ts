@@ -1,7 +1,10 @@
 import { simulate, World } from "@coterie/simulation";
 import { depth } from "@coterie/test-support";
+import { createZab } from "@coterie/zab";
 import test from "ava";
 import { suite } from "../../simulation/zookeeper.suite.ts";
+import { Server } from "../../src/node/server.ts";
+import { settingsOf } from "../../src/options.ts";
 
 // For more worlds, run `npm run simulate -- zookeeper`.
 // Serial, because another test counts the connections in memory.
@@ -16,9 +19,15 @@ test.serial(
 );
 
 test.serial("the first sweep does not wait for a server that has never started", async (t) => {
-  const world = new World({ seed: 1, nodes: 3, start: suite.node });
+  const log = (host, options) => createZab(host, { ...options, needsAllFounders: false });
+  const start = async (host, voters) => {
+    const server = new Server(host, settingsOf({ log, voters }));
+    await server.join();
+    return server;
+  };
+  const world = new World({ seed: 1, nodes: 3, start });
   world.crash("n3");
-  await world.runFor(2_000);
+  await world.runFor(5_000);
   const sweeping = new Promise((resolve) =>
     world.on("n1", (server) => resolve(server.propose({ type: "sweep", now: 0 }, 500))),
   );
