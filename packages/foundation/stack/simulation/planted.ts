@@ -21,13 +21,6 @@ export const planted: readonly PlantedBug[] = [
     "true",
   ),
   bug(
-    "ready-without-a-vote",
-    "is ready before an emptied or restored folder has its vote back",
-    "groups/open-groups.ts",
-    " && lostDiskSeenBy === undefined",
-    "",
-  ),
-  bug(
     "list-forgotten",
     "stores nothing about a group's founders",
     "groups/founding.ts",
