@@ -1,5 +1,6 @@
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { fileDisk, openMirroredFile } from "@coterie/storage";
 import { temporaryFolder, until } from "@coterie/test-support";
 import test from "ava";
 import { openCluster } from "../../src/index.ts";
@@ -36,8 +37,8 @@ test("a node whose whole disk went back by several starts catches up without an 
     await (await second.store()).put("order", value);
   };
   await write("new");
-  // A snapshot of a disk keeps the creation time of the lock file, by which a node recognizes a copy.
-  const filter = (path: string) => !path.includes(join("host", "lock"));
+  // A snapshot of a disk keeps the creation time of the stamp, by which a node recognizes a copy. So only the epoch goes back.
+  const filter = (path: string) => !path.startsWith(join(options.directory, "host"));
   cpSync(options.directory, join(root, "snapshot"), { recursive: true, filter });
   await write("paid");
   await write("sent");
@@ -46,6 +47,8 @@ test("a node whose whole disk went back by several starts catches up without an 
     if (entry.isFile() && filter(path)) rmSync(path);
   }
   cpSync(join(root, "snapshot"), options.directory, { recursive: true });
+  const identity = await openMirroredFile(fileDisk(options.directory), "host/identity", () => {});
+  await identity.replace({ ...identity.value, epoch: 1 });
 
   await using second = await openCluster(options);
   await second.ready();

@@ -127,6 +127,8 @@ test("a process of an earlier release adds no second task for the first schedule
 
 test("runs that fall due without a majority are added afterwards, in order", async (t) => {
   const { world, inputs, every, warnings } = await startIdle(2);
+  // The group begins only once its peer has answered.
+  await world.until(() => world.node("n1").queues.log.status().leader !== null, 10_000);
   await every("n2", "*/20 * * * * *", 1);
   const heal = world.partition(["n1"], ["n2"]);
   await world.run(90_000);
