@@ -1,6 +1,7 @@
 import { fileDisk, lockFolder } from "@coterie/storage";
 import { FolderInUseError, isDiskFull } from "@coterie/storage/errors";
 import { demandKnownFormat, formatFloor, formatOf, raiseFormat } from "./data-format.ts";
+import { touchLock } from "./legacy/unstamped-folder.ts";
 import { withReserve } from "./reserve.ts";
 
 /** Whether a node has run on the folder, but none of this major release. Changes nothing on the disk. */
@@ -36,6 +37,7 @@ export async function takeFolder(
       if (!isDiskFull(error)) throw error;
       return withReserve(disk, () => raiseFormat({ disk }));
     });
+    await touchLock(directory);
     return lock;
   } catch (error) {
     await lock[Symbol.asyncDispose]();

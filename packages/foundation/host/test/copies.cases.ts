@@ -1,6 +1,6 @@
 // Which changes to a stopped node's folder make it a copy.
 import { execFileSync } from "node:child_process";
-import { chmodSync, linkSync, readdirSync, renameSync, rmSync, statSync } from "node:fs";
+import { chmodSync, linkSync, readdirSync, renameSync, rmSync, statSync, utimesSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileDisk, memoryDisk, openMirroredFile } from "@coterie/storage";
@@ -86,6 +86,15 @@ onFiles("a folder of 1.x is no copy if it is upgraded in place, and keeps its ad
     copy(node, backup);
     t.deepEqual([await start(node), await start(node), await start(backup)], [expected, expected, "copy"]);
   }
+});
+
+onFiles("an upgrade changes the time of the lock, so that rsync restores it as a new file", async (t) => {
+  const [node] = foldersOf(t);
+  await start(node);
+  await asOfFirstRelease(node);
+  utimesSync(join(node, "host/lock"), 1, 1);
+  await start(node);
+  t.not(statSync(join(node, "host/lock")).mtimeMs, 1_000);
 });
 
 const claimOn = (disk, born?: string) =>

@@ -1,4 +1,6 @@
 // `host/identity` as Coterie 1.x wrote it, without a stamp.
+import { utimes } from "node:fs/promises";
+import { join } from "node:path";
 import type { Disk } from "@coterie/storage";
 import type { ClusterIdentity } from "../cluster-identity.ts";
 import type { BirthOf } from "../stamp.ts";
@@ -11,6 +13,12 @@ export interface UnstampedOwner {
 
 export async function isUnstampedCopy({ born }: UnstampedOwner, birthOf: BirthOf): Promise<boolean> {
   return born !== undefined && born !== ((await birthOf("host/lock")) ?? born);
+}
+
+/** Makes rsync replace the lock when it writes a backup of 1.x over the folder. Only the file's owner can set its time. */
+export async function touchLock(directory: string): Promise<void> {
+  const now = new Date();
+  await utimes(join(directory, "host/lock"), now, now).catch(() => {});
 }
 
 /** Whether `adoptFolder` has led to the last restore. After the next start, only its marker has recorded that. */

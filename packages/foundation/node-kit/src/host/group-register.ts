@@ -38,6 +38,8 @@ export interface Registration extends Disposable {
   readonly mark: number | undefined;
   /** The voters' marks, if `mark` is set, and a founders' record has that mark, lists all voters, and lacks the name. */
   readonly recorded: ReadonlyMap<NodeId, number> | undefined;
+  /** Whether another record has listed a later folder in the place of this mark. Such a folder must not begin a group by a record. */
+  readonly isReplaced?: (mark: number) => boolean;
   /** The hosts that `askPeers` waits for: those that have not answered, and those that have this group. */
   readonly awaited: { readonly silent: readonly NodeId[]; readonly objecting: readonly NodeId[] };
   /** Adds to the group's `ids`. */

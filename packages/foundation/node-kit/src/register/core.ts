@@ -167,16 +167,24 @@ export class RegisterCore {
     return { silent: [...all].filter((id) => !objecting.includes(id)).sort(), objecting: objecting.sort() };
   }
 
+  isReplaced(mark: number): boolean {
+    return this.#stored.replaced.has(mark);
+  }
+
   whenDurable(act: () => void): void {
     this.#effects.push({ type: "call", act });
   }
 
   receive(from: NodeId, message: RegisterMessage): void {
+    if (message.replaced === this.#stored.mark) this.#renewMark();
     this.#recorder.hear(from, message.mark);
     if (message.type === "answer") {
       this.#questions.receive(from, message);
       return;
     }
+    const others = message.marks?.filter(([host]) => host !== this.#parts.id);
+    for (const change of this.#stored.changesFor(others ? [...others, [from, message.mark]] : []))
+      this.#change(change);
     this.#questions.hurry(from);
     this.#send(from, message.id, { type: "answer", ...this.#answer(from, message) });
   }
@@ -219,9 +227,9 @@ export class RegisterCore {
     return [{ type: "persist", records, whenDurable }];
   }
 
-  #renewMark(reason: Change): void {
+  #renewMark(reason?: Change): void {
     this.begin([], this.#stored.restoredAt);
-    this.#change(reason);
+    if (reason) this.#change(reason);
     this.#recorder.restart();
   }
 
@@ -235,7 +243,9 @@ export class RegisterCore {
     id: number,
     body: ({ type: "question" } & Question) | ({ type: "answer" } & Answer),
   ): void {
-    const message = { ...body, id, mark: this.#stored.mark, epoch: this.#parts.epoch };
+    const heard = this.#recorder.heardFrom(to) ?? 0;
+    const replaced = this.isReplaced(heard) ? heard : undefined;
+    const message = { ...body, id, mark: this.#stored.mark, epoch: this.#parts.epoch, replaced };
     this.#effects.push({ type: "send", to, message });
   }
 }

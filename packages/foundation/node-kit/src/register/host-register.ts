@@ -95,6 +95,7 @@ export class HostRegister<Room = unknown> implements GroupRegister, AsyncDisposa
     return {
       mark: entry.mark,
       recorded: entry.recorded,
+      isReplaced: (mark) => core.isReplaced(mark),
       get awaited() {
         return core.awaited(entry);
       },

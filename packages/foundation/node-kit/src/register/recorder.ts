@@ -67,6 +67,10 @@ export class Recorder {
     this.#leave(need);
   }
 
+  heardFrom(host: NodeId): number | undefined {
+    return this.#heard.get(host);
+  }
+
   hear(host: NodeId, mark: number): void {
     if (this.#heard.get(host) === mark) return;
     this.#heard.set(host, mark);
@@ -146,6 +150,7 @@ export class Recorder {
       (hash) => !stored.knows(hash) && !stored.excluded.has(hash),
     );
     for (const part of hashChanges("excluded", names)) change(part);
+    for (const part of stored.changesFor(survey?.marks ?? [])) change(part);
     const number = (stored.records[0]?.number ?? 0) + 1;
     const unlisted = [...(survey?.unlisted ?? [])];
     change({ type: "record", record: { number, marks, unlisted, voters, asksPeers } });

@@ -22,12 +22,16 @@ export type Change =
   | { readonly type: "destroyed" | "excluded"; readonly hashes: readonly number[] }
   | { readonly type: "unlisted" | "listed"; readonly folder: string }
   | { readonly type: "record"; readonly record: FoundersRecord }
+  /** A record lists this mark, or is about to. It replaces the host's former one. */
+  | { readonly type: "recorded"; readonly host: NodeId; readonly mark: number }
+  | { readonly type: "replaced"; readonly mark: number }
   /** Drops all records, and the names that they exclude. */
   | { readonly type: "unrecorded" }
   /** Drops the destroyed names. It must follow a new mark. */
   | { readonly type: "forget" };
 
 const recordsMax = 256;
+const marksMax = 4_096;
 const hashesPerChange = 4_096;
 const changesPerPart = 256;
 
@@ -40,6 +44,9 @@ export class Stored {
   readonly unlisted: Set<string> = new Set();
   /** The hashes of names that other hosts knew. All records share them. */
   readonly excluded: Set<number> = new Set();
+  /** The latest mark of each host in the records of any host, and the marks before those. */
+  readonly recorded: Map<NodeId, number> = new Map();
+  readonly replaced: Set<number> = new Set();
   /** The hashes of all names that this folder knows. While the mark stays, the list only grows, so peers can read it in pages. */
   names: number[] = [];
   #known: Set<number> = new Set();
@@ -65,6 +72,16 @@ export class Stored {
     if (found === undefined || name === undefined) return found?.marks;
     const isExcluded = this.excluded.has(hashOf(name)) || found.record.unlisted.includes(folderOf(name));
     return isExcluded ? undefined : found.marks;
+  }
+
+  /** The changes that note the marks of a record. */
+  *changesFor(marks: Iterable<readonly [NodeId, number]>): Iterable<Change> {
+    for (const [host, mark] of marks) {
+      const former = this.recorded.get(host);
+      if (former === mark || this.replaced.has(mark)) continue;
+      if (former !== undefined) yield { type: "replaced", mark: former };
+      yield { type: "recorded", host, mark };
+    }
   }
 
   apply(change: Change): void {
@@ -100,6 +117,12 @@ export class Stored {
       case "record":
         this.#add(change.record);
         return;
+      case "recorded":
+        dropOldest(this.recorded.set(change.host, change.mark));
+        return;
+      case "replaced":
+        dropOldest(this.replaced.add(change.mark));
+        return;
       case "unrecorded":
         this.#records = [];
         this.excluded.clear();
@@ -129,7 +152,8 @@ export class Stored {
 
   /** The approximate number of changes in `parts`. */
   get size(): number {
-    return this.groups.size + this.#records.length + (this.#destroyed.size + this.excluded.size) / 64;
+    const marks = this.recorded.size + this.replaced.size;
+    return this.groups.size + this.#records.length + marks + (this.#destroyed.size + this.excluded.size) / 64;
   }
 
   /** The whole state. Each part is read when it is requested. */
@@ -139,6 +163,8 @@ export class Stored {
       ...[...this.unlisted].map((folder): Change => ({ type: "unlisted", folder })),
       ...hashChanges("destroyed", this.#destroyed),
       ...hashChanges("excluded", this.excluded),
+      ...[...this.replaced].map((mark): Change => ({ type: "replaced", mark })),
+      ...[...this.recorded].map(([host, mark]): Change => ({ type: "recorded", host, mark })),
       ...this.records.map((record): Change => ({ type: "record", record })),
     ];
     const part: Change[] = [];
@@ -146,6 +172,10 @@ export class Stored {
       if (part.push({ type: "group", name, ids }) === changesPerPart) yield part.splice(0);
     if (part.length > 0) yield part;
   }
+}
+
+function dropOldest<Key>(some: Map<Key, number> | Set<Key>): void {
+  if (some.size > marksMax) some.delete(some.keys().next().value!);
 }
 
 export function* hashChanges(type: "destroyed" | "excluded", given: Iterable<number>): Iterable<Change> {

@@ -39,7 +39,8 @@ export class Survey {
   }
 
   #askNames(host: NodeId, namesFrom: number, epoch?: number): void {
-    const cancel = this.#questions.ask(host, { namesFrom }, (page) => {
+    const marks = namesFrom === 0 ? [...this.marks] : undefined;
+    const cancel = this.#questions.ask(host, { namesFrom, marks }, (page) => {
       // The lost folder may have passed a group on to a host that has given its names already.
       if (page.mark !== this.marks.get(host)) return this.#askMarks();
       // Another process may have the names in another order.

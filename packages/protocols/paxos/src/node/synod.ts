@@ -80,8 +80,9 @@ export async function createSynod<Value>(
       now - askedAt < file.attemptMs ||
       peers.some((peer) => peer !== host.id && late.mayArrive(peer, askedAt, retryMs, now));
     const parts = { id: host.id, life, lives, acceptors, learners: acceptors, quorums, retryMs, mayArrive };
-    const core = new SynodCore(
-      { ...parts, ignored, distinguished: distinguished || undefined },
+    const isReplaced = (mark: number): boolean => registration?.isReplaced?.(mark) === true;
+    const core: SynodCore = new SynodCore(
+      { ...parts, ignored, isReplaced, distinguished: distinguished || undefined },
       host.random.fork(path),
       record,
     );

@@ -12,6 +12,7 @@ import { createSynod, OptionError, type Synod, TimeoutError, ValueTooLargeError 
 // In the same process, because the start of a process takes longer than most of these tests.
 import "../log/folders.simulation.cases.ts";
 import "./folders.simulation.cases.ts";
+import "./returned-folder.simulation.cases.ts";
 import "./interrupted.simulation.cases.ts";
 import "../log/recovery.simulation.cases.ts";
 import "./synod-node.simulation.cases.ts";

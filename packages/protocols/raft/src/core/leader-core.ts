@@ -36,11 +36,11 @@ import { quietTransferAt, transferToPreferred } from "./election/preferred-leade
 import { campaignEarly, earlyCampaignAt, notePromise, onSuspected, suspect } from "./election/suspicion.ts";
 import { recoveredIn } from "./fingerprint.ts";
 import { followAdoption } from "./folders/adoption.ts";
-import { groupIdOf, learnHistory, logIdOf } from "./folders/charter.ts";
+import { groupIdOf, hasRivalEntries, learnHistory, logIdOf } from "./folders/charter.ts";
 import { isUncounted, noteFolder } from "./folders/counting.ts";
-import { advanceFounding, isObstructed } from "./folders/founding.ts";
+import { advanceFounding, isFromReplacedFolder, isObstructed } from "./folders/founding.ts";
 import { obstacleOf } from "./folders/obstacle.ts";
-import { isUnlisted, noteListing, watchOwnVote } from "./folders/own-folder.ts";
+import { givesWay, isUnlisted, noteListing, watchOwnVote } from "./folders/own-folder.ts";
 import { renewMarks } from "./folders/renewal.ts";
 import { callRoll, onRollCall, report, rollCallAt } from "./folders/roll-call.ts";
 import { becomeFollower, checkQuorum, followLeader, forgetLeader, isUnresponsive } from "./leadership.ts";
@@ -212,6 +212,7 @@ export abstract class LeaderCore<
     const { firstMembers: there } = body.value as Partial<RollCall>;
     const isLeader = isLeaders(body);
     if (!isLeader && message.groupId === undefined && isObstructed(s)) return false;
+    if (body.$case !== "rollCall" && isFromReplacedFolder(s, message)) return false;
     joinIfMember(s, from, message, there);
     followAdoption(s, message);
     // Adopted folders compare their histories themselves.
@@ -268,6 +269,7 @@ export abstract class LeaderCore<
     // A later term makes any member a follower.
     if (term > s.term && this.hasBegun(body)) becomeFollower(s, term, isLeaders(body) ? from : null);
     if (term < s.term) return this.#answerStale(from, body);
+    if (isLeaders(body) && hasRivalEntries(s, groupId) && !givesWay(s, message.introduction)) return;
     if (isLeaders(body)) learnHistory(s, message, message.introduction?.charter);
     this.#handle(from, message, body as LeaderBody);
   }

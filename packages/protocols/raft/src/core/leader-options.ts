@@ -84,6 +84,7 @@ export interface FoundingOptions {
   /** As in `Registration`. */
   readonly mark?: number | undefined;
   readonly recorded?: ReadonlyMap<NodeId, number> | undefined;
+  readonly isReplaced?: Registration["isReplaced"] | undefined;
   readonly awaitedPeers?: (() => Registration["awaited"] | undefined) | undefined;
   /** Whether the host forbids new groups now (`Host.foundingObstacle`). */
   readonly hasObstacle?: (() => boolean) | undefined;

@@ -18,12 +18,13 @@ export function groupIdIn(firstMembers: string | undefined): number | undefined 
 }
 
 /**
- * A folder that the other voters have confirmed is the original of its id, and keeps its mark. One from before there were marks
- * counts as confirmed. Any other is `fresh`. The result has an earlier `restoredAt` if the folder was copied since.
+ * A folder that the other voters have confirmed is the original of its id. One from before there were marks counts as confirmed.
+ * The mark is always `fresh`, so that a backup from before the upgrade never has the listed one. The result has an earlier
+ * `restoredAt` if the folder was copied since.
  */
 export function folderOfBirth({ term, birth, wasStopped }: HardState, fresh: StoredFolder): StoredFolder {
   const restoredAt = Math.min(birth?.restored ?? 0, fresh.restoredAt);
   const isConfirmed = (birth?.grown ?? term > 0) && !birth?.wentBack && !wasStopped;
   if (!isConfirmed) return { ...fresh, restoredAt, isCopy: birth?.wentBack === true };
-  return { ...fresh, restoredAt, mark: birth?.mark ?? fresh.mark, isOriginal: true };
+  return { ...fresh, restoredAt, isOriginal: true };
 }

@@ -51,6 +51,7 @@ export function coreOptionsOf<Command, Result, Query, Answer>(
       isListed: options.voters.includes(id),
       mark: registration?.mark,
       recorded: registration?.recorded,
+      isReplaced: registration?.isReplaced,
       awaitedPeers: () => registration?.awaited,
       hasObstacle: () => host.foundingObstacle?.() !== undefined,
     },

@@ -540,6 +540,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   #noteVoters(): void {
     const { members, folder } = this.inspect();
     this.#host.settle?.(members.voters);
+    this.#registration?.noteMembers(idsIn(members.configuration));
     if (this.#keepsRecord && members.isVoter(this.#host.id))
       this.#registration?.keepRecord(members.voters, { asksPeers: !folder.isOriginal });
     this.#registration?.stopAsking?.();
@@ -559,7 +560,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     for (const { id, address } of [...voters, ...outgoing, ...learners])
       if (id !== this.#host.id && address !== "") this.#connect(id, address);
     const ids = (members: readonly Member[]): NodeId[] => members.map(({ id }) => id);
-    if (voters.length > 0) this.#registration?.noteMembers(idsIn(configuration));
+    if (this.inspect().log.lastIndex > 0) this.#registration?.noteMembers(idsIn(configuration));
     this.#placement.update(this.#placed);
     // A cluster that has grown from one voter may not have another election for a long time.
     if (this.inspect().leader !== null) this.#noteVoters();

@@ -58,8 +58,9 @@ async function enter(
   const { configuration, configurations, log } = durable.recovered;
   const known = [durable.first ?? configuration, configuration];
   for (const { data } of configurations) known.push(Configuration.decode(data));
-  const ids = [...new Set(known.flatMap(idsIn))];
   const voters = configuration.voters.map(({ id }) => id);
   const hasHistory = (): boolean => log.lastIndex > 0;
+  // A member that has only waited knows nothing, and must not hold up a founding after it has closed.
+  const ids = hasHistory() ? [...new Set(known.flatMap(idsIn))] : [];
   return { name, registration: await host.register?.enter(name, { ids, voters, hasHistory }) };
 }

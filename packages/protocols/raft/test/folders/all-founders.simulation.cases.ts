@@ -20,6 +20,24 @@ test("wiped founders begin no group while the voters that they had added have it
   await t.throwsAsync(write(world), { message: /is new or a copy|has this group/ });
 });
 
+test("a peer that has only waited for the group does not hold up its founding", async (t) => {
+  let isFirst = true;
+  const start = (host) => {
+    if (isFirst !== (host.id === "n4")) return {};
+    return createRaft(host, {
+      group: "g",
+      voters: isFirst ? [...founders, "n4"] : founders,
+      stateMachine: list(),
+    });
+  };
+  const world = new World({ seed: 1, nodes: 4, start });
+  await world.runFor(2_000);
+  isFirst = false;
+  for (const id of world.ids) world.crash(id);
+  for (const id of world.ids) world.start(id);
+  await t.notThrowsAsync(write(world));
+});
+
 test("founders that call hastenFirstElection do not wait", async (t) => {
   const start = async (host) => {
     const member = await open(host);

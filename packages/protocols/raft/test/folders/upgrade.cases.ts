@@ -28,12 +28,14 @@ function upgraded(births) {
 }
 const marks = (cores) => abc.map((id) => cores.leader.is.members.markOf(id));
 
-test("confirmed folders keep their marks, and a voter that is down holds up no other", (t) => {
+const markOf = (cores, id) => cores.get(id).is.folder.mark;
+
+test("confirmed folders keep their votes, and a voter that is down holds up no other", (t) => {
   const cores = upgraded({ b: null });
   cores.down.add("c");
-  t.deepEqual(marks(cores.run(4_000)), [1, cores.get("b").is.folder.mark, undefined]);
+  t.deepEqual(marks(cores.run(4_000)), [markOf(cores, "a"), markOf(cores, "b"), undefined]);
   cores.down.clear();
-  t.is(marks(cores.run(2_000))[2], 3);
+  t.is(marks(cores.run(2_000))[2], markOf(cores, "c"));
   t.deepEqual([commands(cores.get("c")), cores.get("c").is.historyId], [["2"], 9]);
 });
 
@@ -45,9 +47,26 @@ test("an unconfirmed folder and a copy count only once the confirmed ones have l
     t.is(cores.run(8_000).leader, undefined);
     t.regex(cores.get("a").is.obstacle, /folder of b is new or a copy.*no answer from c/);
     cores.down.clear();
-    t.deepEqual(marks(cores.run(5_000)), [1, cores.get("b").is.folder.mark, 3]);
-    t.not(marks(cores)[1], 2);
+    t.deepEqual(
+      marks(cores.run(5_000)),
+      abc.map((id) => markOf(cores, id)),
+    );
   }
+});
+
+test("a backup from before the upgrade has no vote, even if it is not recognized as a copy", (t) => {
+  const cores = upgraded({});
+  cores.run(4_000).down.add("c");
+  cores.run(4_000).put(cores.leader.is.id, "acknowledged");
+  cores.replaceDisk("b");
+  store(cores, "b", { birth: { mark: 2, grown: true }, groupId: 9 }, [entry(1, 1), write(2, 1)]);
+  cores.down.clear();
+  cores.down.add("a");
+  cores.run(8_000);
+  t.deepEqual(
+    ["b", "c"].map((id) => cores.get(id).is.leader),
+    [null, null],
+  );
 });
 
 test("a log that names no history does not pass for that of a later founding", (t) => {

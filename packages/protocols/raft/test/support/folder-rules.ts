@@ -228,6 +228,37 @@ export function testFolderRules(name, Core) {
     t.is(cores.get("a").is.members.markOf("c"), 30);
   });
 
+  /** b has acknowledged the first entry of a second history, but knows of no commit. Returns the first one's messages to b. */
+  function begunAgain(cores) {
+    const late = cores.put("a", "lost").sent.filter(({ from, to }) => from === "a" && to === "b");
+    for (const id of abc) cores.replaceDisk(id, { needsAllFounders: true, ...founding() });
+    cores.filter = (e) => (e.to === "b" && cores.get("b").is.log.lastIndex > 0 ? undefined : e);
+    for (let round = 0; round < 3; round++) {
+      for (const id of abc) cores.get(id).core.peersAgreed(cores.now);
+      cores.run(50);
+    }
+    cores.start();
+    return late.map((e) => ({ ...e, message: { ...e.message, toMark: undefined } }));
+  }
+
+  scene("a late message of a lost history takes no entries from a folder that keeps its vote", (t) => {
+    for (const needsAllFounders of [true, false])
+      for (const kind of ["appendRequest", "heartbeat"])
+        for (const place of [0, -1])
+          for (const later of [0, 5]) {
+            const cores = group(abc, { needsAllFounders });
+            const late = begunAgain(cores)
+              .filter((e) => kindOf(e) === kind)
+              .at(place);
+            const { is } = cores.get("b");
+            const [{ mark }, { term }] = [is.folder, is];
+            t.deepEqual([is.log.lastIndex, is.commitIndex], [1, 0]);
+            cores.receive({ ...late, from: "c", message: { ...late.message, term: term + later } });
+            const { folder, log } = cores.get("b").is;
+            t.true(folder.mark !== mark || (log.lastIndex === 1 && log.last.term === term));
+          }
+  });
+
   scene(
     "with needsAllFounders: false, a majority begins, and the leader lists each mark that it hears",
     (t) => {

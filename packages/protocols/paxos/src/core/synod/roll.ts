@@ -18,11 +18,17 @@ export function votesUnder(
 export class Roll {
   readonly #acceptors: readonly NodeId[];
   readonly #quorums: Quorums;
+  readonly #isReplaced: (mark: number) => boolean;
   readonly #standings: Map<NodeId, Standing> = new Map();
 
-  constructor(acceptors: readonly NodeId[], quorums: Quorums) {
+  constructor(
+    acceptors: readonly NodeId[],
+    quorums: Quorums,
+    isReplaced = (_mark: number): boolean => false,
+  ) {
     this.#acceptors = acceptors;
     this.#quorums = quorums;
+    this.#isReplaced = isReplaced;
   }
 
   note(id: NodeId, standing: Standing): void {
@@ -53,9 +59,21 @@ export class Roll {
   /** The charter under which most acceptors vote, if they can choose a value. Nodes that have heard the same prefer the same. */
   get viable(): string | undefined {
     const { prepare, accept } = this.#quorums;
-    const ranked = this.#charters.map((charter) => ({ charter, votes: this.#votersOf(charter).length }));
+    const ranked = this.#charters
+      .filter((charter) => !this.isOutdated(charter))
+      .map((charter) => ({ charter, votes: this.#votersOf(charter).length }));
     const best = ranked.sort((one, other) => other.votes - one.votes)[0];
     return best && best.votes >= Math.max(prepare, accept) ? best.charter : undefined;
+  }
+
+  /** Whether only a folder that has returned may vouch for this charter. Its successor may have chosen a value under another. */
+  isOutdated(charter: string): boolean {
+    if (!charter.split(",").some((mark) => this.#isReplaced(Number(mark)))) return false;
+    const vouches = (one: Standing): boolean =>
+      one.isBound && one.charter === charter && !this.#isReplaced(one.mark);
+    return (
+      ![...this.#standings.values()].some(vouches) && this.#votersOf(charter).length < this.#acceptors.length
+    );
   }
 
   /** The acceptors that have answered with a folder that has no vote. `own` is the seat of this node. */

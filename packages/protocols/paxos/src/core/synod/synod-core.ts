@@ -24,6 +24,8 @@ export interface SynodCoreOptions {
   readonly retryMs: number;
   /** Whether a slow link or disk may still delay the messages that were sent at `askedAt`, or the responses. Default: never. */
   readonly mayArrive?: (askedAt: number, now: number) => boolean;
+  /** Whether a later folder has taken the place of this mark. Default: never. */
+  readonly isReplaced?: (mark: number) => boolean;
   /** Called for each message of a node with other acceptors or quorums. */
   readonly ignored?: (from: NodeId, quorums: string) => void;
 }
@@ -76,7 +78,7 @@ export class SynodCore implements Core<SynodMessage, SynodRecord, OwnEffect> {
     this.#options = options;
     this.#random = random;
     this.#quorums = quorumsText(options.acceptors, options.quorums);
-    this.#roll = new Roll(options.acceptors, options.quorums);
+    this.#roll = new Roll(options.acceptors, options.quorums, options.isReplaced);
     this.#seat = record.seat;
     this.#acceptor = {
       promised: record.promised ?? noBallot,
@@ -246,7 +248,8 @@ export class SynodCore implements Core<SynodMessage, SynodRecord, OwnEffect> {
   /** Binds this folder to a charter under which it votes. The binding is stored with the vote. */
   #admit(from: NodeId, charter: string): boolean {
     const { acceptors, id } = this.#options;
-    const votes = this.#isAcceptor && votesUnder(charter, acceptors, id, this.#seat);
+    const isOutdated = !this.#seat.isBound && this.#roll.isOutdated(charter);
+    const votes = this.#isAcceptor && !isOutdated && votesUnder(charter, acceptors, id, this.#seat);
     if (votes) this.#seat = { ...this.#seat, charter, isBound: true };
     else this.#sendStanding(from);
     return votes;

@@ -58,7 +58,7 @@ export function draftAdoption(s: ReplicationState): Charter | undefined {
   if (members.isRenewing) Object.assign(configuration, { outgoing: [], outgoingCommitQuorum: undefined });
   if (configuration.outgoing.length === 0) configuration.renews = members.changedAt;
   const term = skipTerms(s, Math.max(s.term, ...others.map((id) => reportOf(id).term)));
-  return { ...draft, adoption: { parent: s.groupId, by: s.id, term } };
+  return { ...draft, adoption: { parent: logIdOf(s), by: s.id, term } };
 }
 
 /** The adoption that this folder has drafted, until its configuration is in the log. */

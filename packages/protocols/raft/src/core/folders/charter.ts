@@ -64,6 +64,7 @@ export function promisedCharter(s: ReplicationState): Charter | undefined {
 /** Stores a charter, or drops the one that this folder holds. */
 export function holdCharter(s: ReplicationState, held: HeldCharter | undefined): void {
   const wasOpen = s.charter?.isOpen === true;
+  if (held?.charter?.adoption) s.groupId ??= logIdOf(s);
   s.charter = held;
   s.persistence.stateChanged();
   if (s.log.lastIndex > 0 || !(wasOpen || held?.isOpen)) return;
@@ -91,7 +92,7 @@ export function learnHistory(
   offered?: Charter,
 ): void {
   if (s.log.lastIndex > 0 && s.groupId !== undefined) return;
-  if (s.commit === 0 && charterId !== undefined && charterId !== (logIdOf(s) ?? charterId)) dropLog(s);
+  if (hasRivalEntries(s, charterId)) dropLog(s);
   if (s.log.lastIndex > 0) {
     s.groupId = groupId;
     return groupId === undefined ? undefined : s.persistence.stateNoted?.();
@@ -105,7 +106,12 @@ export function learnHistory(
   s.persistence.stateChanged();
 }
 
-/** Entries under another charter were never committed, and may share their index and term with the leader's. */
+/** Whether this member has entries under another charter, and knows of no commit. */
+export function hasRivalEntries(s: ReplicationState, charterId: number | undefined): boolean {
+  return groupIdOf(s) === undefined && charterId !== undefined && charterId !== (logIdOf(s) ?? charterId);
+}
+
+/** Entries under another charter may share their index and term with the leader's. */
 function dropLog(s: ReplicationState): void {
   s.log.reset(logStart);
   s.persistence.reset(logStart);

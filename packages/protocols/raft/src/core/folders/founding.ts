@@ -3,7 +3,7 @@ import { majority, votersExcept } from "@coterie/log-engine";
 import { type Charter, Standing } from "../../gen/leader.ts";
 import { campaignSoon } from "../election/election-timeout.ts";
 import { hasOtherFirstMembers, isOnlyVoter } from "../membership/first-members.ts";
-import type { ReplicationState } from "../replication-state.ts";
+import type { LeaderMessage, ReplicationState } from "../replication-state.ts";
 import { completeAdoption, draftAdoption, ownAdoption, skipTerms } from "./adoption.ts";
 import { draftCharter, firstMembers, holdCharter, promisedCharter } from "./charter.ts";
 import { changeFolder, isUnlisted } from "./own-folder.ts";
@@ -68,6 +68,16 @@ function beginWithMajority(s: ReplicationState, hasNewMark: boolean): void {
 /** Whether the host forbids a new history. */
 export function isObstructed(s: ReplicationState): boolean {
   return s.log.lastIndex === 0 && s.options.founding?.hasObstacle?.() === true;
+}
+
+/** A folder that returns after another has run in its place has an outdated record: its successor may have begun this group. */
+export function isFromReplacedFolder(
+  s: ReplicationState,
+  { mark, groupId }: LeaderMessage<unknown>,
+): boolean {
+  if (s.log.lastIndex > 0 || groupId !== undefined || s.charter?.isPromised || mark === undefined)
+    return false;
+  return s.options.needsAllFounders !== false && s.options.founding?.isReplaced?.(mark) === true;
 }
 
 /** Takes the next steps. Called at each drain of a member without a leader. */

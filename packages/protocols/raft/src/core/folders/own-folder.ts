@@ -77,6 +77,16 @@ export function hasAcknowledged(s: ReplicationState, from: NodeId, heartbeat: He
   return false;
 }
 
+/**
+ * Whether this folder may give up its entries for those of a leader with another charter. If that charter lists this folder too,
+ * they were never committed. Otherwise the message may be a late one of a lost history, and the folder needs a new mark.
+ */
+export function givesWay(s: ReplicationState, introduction: Introduction | undefined): boolean {
+  if (introduction !== undefined && introduction.listedMark !== s.folder.mark)
+    changeFolder(s, { mark: drawMark(s.random), isOriginal: false });
+  return introduction !== undefined;
+}
+
 /** Called with what a member of a running group lists for this id. An empty log cannot tell that itself. */
 export function noteListing(s: ReplicationState, from: NodeId, introduction: Introduction): void {
   const { folder, log } = s;

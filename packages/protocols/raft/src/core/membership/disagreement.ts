@@ -24,7 +24,16 @@ export function isFromAnotherGroup(
   // A log that has no id has begun without a charter.
   const offered = message.introduction?.charter;
   const lacksCharter = offered !== undefined && !offered.adoption && s.log.lastIndex > 0 && !logIdOf(s);
-  const isOtherHistory = lacksCharter || hasOtherGroupId(s, groupId) || isRival(s, from, message, isLeader);
+  // A leader with this member's charter names it, and two leaders of one history never share a term.
+  const named = message.groupId ?? message.charterId;
+  const sharesTerm = message.term === s.term && (s.leader ?? from) !== from;
+  const isUnrelated =
+    isLeader &&
+    s.charter !== undefined &&
+    (named === undefined || sharesTerm) &&
+    named !== (logIdOf(s) ?? named);
+  const isOtherHistory =
+    lacksCharter || isUnrelated || hasOtherGroupId(s, groupId) || isRival(s, from, message, isLeader);
   return isFork || isOtherHistory || hasOtherFirstMembers(s, there);
 }
 
