@@ -35,7 +35,7 @@ import {
 import { quietTransferAt, transferToPreferred } from "./election/preferred-leader.ts";
 import { campaignEarly, earlyCampaignAt, notePromise, onSuspected, suspect } from "./election/suspicion.ts";
 import { recoveredIn } from "./fingerprint.ts";
-import { followAdoption } from "./folders/adoption.ts";
+import { followAdoption, isAdoptedWith } from "./folders/adoption.ts";
 import { groupIdOf, hasRivalEntries, learnHistory, logIdOf } from "./folders/charter.ts";
 import { isUncounted, noteFolder } from "./folders/counting.ts";
 import { advanceFounding, isFromReplacedFolder, isObstructed } from "./folders/founding.ts";
@@ -248,7 +248,7 @@ export abstract class LeaderCore<
     const refusal = asks || kind === "leader" ? report(s, false) : here && this.refusal(body, here);
     if (refusal) s.send(from, refusal);
     // Adopted folders enter their new history one after the other, which is no reason for a warning.
-    const isAdopting = s.folder.isAdopted || standing === Standing.ADOPTED;
+    const isAdopting = s.folder.isAdopted || standing === Standing.ADOPTED || isAdoptedWith(s, from, message);
     if (verdict.stops || !isAdopting) s.ask({ type: "disagreement", with: from, ...verdict });
     if (no !== undefined) this.handleMessage(from, s.term, no);
   }

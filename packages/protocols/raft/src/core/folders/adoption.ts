@@ -89,6 +89,12 @@ export function followAdoption(s: ReplicationState, { groupId, introduction }: L
   if (s.charter?.charter?.groupId === groupId) enterHistory(s, groupId);
 }
 
+/** Whether the sender's folder is one of those with which this member was adopted. */
+export function isAdoptedWith(s: ReplicationState, from: NodeId, { mark }: LeaderMessage<unknown>): boolean {
+  const charter = s.charter?.charter;
+  return charter?.adoption !== undefined && membersOf(charter).markOf(from) === mark;
+}
+
 function enterHistory(s: ReplicationState, groupId: number): void {
   s.groupId = groupId;
   s.continuation = undefined;

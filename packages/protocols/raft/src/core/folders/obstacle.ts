@@ -40,8 +40,8 @@ function founding(s: ReplicationState, others: readonly NodeId[]): string | unde
   const rivals = awaited.filter((id) => s.rollCalls.reports.get(id)?.charter);
   if (rivals.length > 0)
     return `The group cannot begin, because a folder was lost while it began, and ${names(rivals)} knows other folders than ${s.id}. To go on, ${adopt}.`;
-  if (awaited.length === 0) return peers(s, "A new group begins once all peers have answered.");
-  return `A new group begins once all voters have opened it, because one of them may have its data. There is no answer from ${names(awaited)}: start those nodes, and check their addresses. Only if the group has never run, needsAllFounders: false lets a majority begin it.`;
+  if (awaited.length === 0) return peers(s, "A new group waits until all peers have answered.");
+  return `A new group waits until all voters have opened it, because one of them may have its data. There is no answer from ${names(awaited)}: start those nodes, and check their addresses. Only if the group has never run, needsAllFounders: false lets a majority begin it.`;
 }
 
 function peers(s: ReplicationState, why: string): string | undefined {
@@ -68,7 +68,7 @@ function adoption(s: ReplicationState, others: readonly NodeId[]): string {
       ? []
       : `${id} ${advice[objection]}.`;
   });
-  const rest = `It has begun, but has not reached all of ${names(others)}. If one has lost its folder since, ${adopt}.`;
+  const rest = `It has begun, but has not reached all of ${names(others)}. Empty any folder from before the last change of voters. If one has lost its folder since, ${adopt}.`;
   return `The folder of ${s.id} is adopted, and the adoption needs all voters. ${reasons.join(" ") || rest}`;
 }
 
