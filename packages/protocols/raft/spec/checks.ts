@@ -8,6 +8,7 @@ import { bug } from "../simulation/bug.ts";
 const faultless = { WIPES: 0, RESTORES: 0, CHANGES: 0, ADOPTIONS: 0, RECOVERIES: 0 };
 /** FIRST is a set of nodes, with one bit for each. With one charter, no further one is drafted. */
 const three = { ...faultless, NODES: 3, FIRST: 0b111, BEGUN: 2, CHARTERS: 1, TERMS: 2 };
+const sole = { NODES: 2, FIRST: 0b01, BEGUN: 0, CHARTERS: 3 };
 
 /** A search that finds no violation, a state that it reaches, and the rules without which it finds a violation. */
 function scenario(
@@ -30,18 +31,16 @@ function scenario(
 
 const searches: readonly Search[] = [
   ...scenario("founding", { BEGUN: 0, CHARTERS: 3, WIPES: 1, ENTRIES: 2 }, "current == 2 && isLed[2]", {
-    NO_UNANIMITY: "oneHistory",
+    NO_UNANIMITY: "leaderHasCommittedEntries",
   }),
-  ...scenario(
-    "sole founder",
-    { NODES: 2, FIRST: 0b01, BEGUN: 0, CHARTERS: 3, WIPES: 1, RESTORES: 1, TERMS: 3, ENTRIES: 3 },
-    "baseOf[current] != 0",
-    { NO_PEERS: "oneHistory" },
-  ),
-  ...scenario("record", { BEGUN: 1, CHARTERS: 3, WIPES: 1, ENTRIES: 2 }, "isLed[1] && current == 2", {}),
+  ...scenario("sole founder, emptied", { ...sole, WIPES: 1, ENTRIES: 2 }, "isLed[1] && current == 2", {
+    NO_PEERS: "oneHistory",
+  }),
+  ...scenario("sole founder, restored", { ...sole, RESTORES: 1, TERMS: 3, ENTRIES: 3 }, "baseOf[current] != 0", {}),
+  ...scenario("record", { BEGUN: 1, CHARTERS: 3, WIPES: 1, TERMS: 1, ENTRIES: 2 }, "isLed[1] && current == 2", {}),
   ...scenario("emptied", { WIPES: 1, ENTRIES: 4 }, "mark[1] == 2 && role[1] == ELECTED", {
     NO_MARKS: "oneLeaderPerTerm",
-    NO_JOINT_RENEWAL: "oneLeaderPerTerm",
+    NO_JOINT_RENEWAL: "leaderHasCommittedEntries",
   }),
   ...scenario("restored", { RESTORES: 1, ENTRIES: 3 }, "mark[1] == 2 && COMMITTED(3) && configOf[3] == 3", {
     NO_NEW_MARK: "oneLeaderPerTerm",
@@ -57,8 +56,8 @@ const searches: readonly Search[] = [
   }),
   ...scenario(
     "recovery",
-    { RECOVERIES: 1, TERMS: 4, ENTRIES: 4 },
-    "latestRecovery == 2 && termOf[4] == 4 && !CURRENT(4)",
+    { RECOVERIES: 1, TERMS: 3, ENTRIES: 4 },
+    "latestRecovery == 2 && current == 1 && entries == 4 && !CURRENT(4)",
     { NO_RECOVERY_MARK: "committedEntriesStay" },
   ),
 ];

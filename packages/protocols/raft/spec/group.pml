@@ -68,6 +68,7 @@ bool isBound[NODES];                                /* it knows of a commit, and
 
 /* The history that has committed, unless it is lost or the operator has ended it. */
 byte current;
+byte adoptedAt;                                     /* adopted hosts refuse the leaders of the entries up to here */
 
 hidden byte x, k, oneLeaderPerTerm, leaderHasCommittedEntries, committedEntriesStay, oneHistory, termsKeepGrowing;
 hidden int list, oldList;
@@ -163,7 +164,7 @@ inline append(n) {
 
 /* n takes the log up to e from the leader that has appended the entry `log`, and that may have failed since. */
 inline follow(n, log, e) {
-  when(log <= entries && HOLDS(log, e) && !HOLDS(last[n], e) && termOf[log] >= term[n] &&
+  when(log > adoptedAt && log <= entries && HOLDS(log, e) && !HOLDS(last[n], e) && termOf[log] >= term[n] &&
        BELONGS(n, log) && IS_AFTER_RECOVERY(n, log));
   for (x : 1 .. entries) {
     promise(committedEntriesStay, !OWED(x, historyOf[log], termOf[log]) || !HOLDS(last[n], x) || HOLDS(e, x))
@@ -221,7 +222,7 @@ inline emptyLog(n) {
 
 inline holdCharter(n, c, promised, opened) {
   if :: last[n] == 0 && !(c == charter[n] && opened) -> enter(n, term[n]) :: else fi;
-  charter[n] = c; isPromised[n] = promised; isOpen[n] = opened; agreed[n] = 0; askedLast[n] = false;
+  isOpen[n] = opened; isPromised[n] = promised; charter[n] = c; agreed[n] = 0; askedLast[n] = false;
   promisers[c] = (promisers[c] | isPromised[n] << n) & founders[c]
 }
 
@@ -305,7 +306,7 @@ inline completeAdoption(n, t) {
 }
 
 /* The operator has stopped all nodes, and adopts the folder of each. */
-inline adopt(n, log, h, t) { restore(n, log, h, t); isAdopted[n] = log != 0; current = 0 }
+inline adopt(n, log, h, t) { restore(n, log, h, t); isAdopted[n] = log != 0; current = 0; adoptedAt = entries }
 
 /* An empty folder takes the charter of any leader, and an adopted one the adoption of its own history. */
 inline takeCharter(n, c) {
