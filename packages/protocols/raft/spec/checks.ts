@@ -36,8 +36,18 @@ const searches: readonly Search[] = [
   ...scenario("sole founder, emptied", { ...sole, WIPES: 1, ENTRIES: 2 }, "isLed[1] && current == 2", {
     NO_PEERS: "oneHistory",
   }),
-  ...scenario("sole founder, restored", { ...sole, RESTORES: 1, TERMS: 3, ENTRIES: 3 }, "baseOf[current] != 0", {}),
-  ...scenario("record", { BEGUN: 1, CHARTERS: 3, WIPES: 1, TERMS: 1, ENTRIES: 2 }, "isLed[1] && current == 2", {}),
+  ...scenario(
+    "sole founder, restored",
+    { ...sole, RESTORES: 1, TERMS: 3, ENTRIES: 3 },
+    "baseOf[current] != 0",
+    {},
+  ),
+  ...scenario(
+    "record",
+    { BEGUN: 1, CHARTERS: 3, WIPES: 1, TERMS: 1, ENTRIES: 2 },
+    "isLed[1] && current == 2",
+    {},
+  ),
   ...scenario("emptied", { WIPES: 1, ENTRIES: 4 }, "mark[1] == 2 && role[1] == ELECTED", {
     NO_MARKS: "oneLeaderPerTerm",
     NO_JOINT_RENEWAL: "leaderHasCommittedEntries",

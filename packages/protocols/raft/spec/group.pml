@@ -253,7 +253,7 @@ inline restore(n, log, h, t) { when(log <= entries && termOf[log] <= t); newFold
 
 inline findCharter(marks, base) {
   k = charters + 1;
-  for (x : 1 .. charters) { k = (marksOf[x] == marks -> x : k) };
+  for (x : 1 .. charters) { k = (marksOf[x] == marks && baseOf[x] == base -> x : k) };
   if :: k > charters -> charters = k; marksOf[k] = marks; founders[k] = IDS(marksOf[k]); baseOf[k] = base :: else fi
 }
 

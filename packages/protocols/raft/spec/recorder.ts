@@ -134,7 +134,8 @@ export class Recorder {
     const { groupId, configuration, adoption } = held.charter!;
     if (message !== undefined) {
       // A leader's charter is open, and one that a roll call passes on only if a record has opened it.
-      const isPassedOn = message.body!.$case === "rollCall" && (!held.isOpen || before?.charter!.groupId === groupId);
+      const isPassedOn =
+        message.body!.$case === "rollCall" && (!held.isOpen || before?.charter!.groupId === groupId);
       this.#add(s, isPassedOn ? "promiseCharter" : "takeCharter", numbers.charter(groupId));
     } else if (!before?.isPromised || before.charter!.groupId !== groupId) {
       numbers.addCharter(groupId, this.#historyOf(s));
@@ -217,7 +218,7 @@ export class Recorder {
     return voters.reduce((list, voter) => list | listing(voter), 0);
   }
 
-  /** A folder that knows of no commit forgets its history when it promises an adoption. */
+  /** A copy that knows of no commit may not name its history. */
   #historyOf(s: State): number | undefined {
     return logIdOf(s) ?? this.numbers.latestHistoryWith(s.log.last);
   }
