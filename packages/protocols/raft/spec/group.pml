@@ -40,6 +40,7 @@ int marksOf[CHARTERS + 1];
 byte founders[CHARTERS + 1];                        /* the nodes that it lists */
 byte promisers[CHARTERS + 1];                       /* who has promised it, even if that folder is lost */
 byte baseOf[CHARTERS + 1];                          /* the log that an adoption continues; 0 for a founding */
+byte authorOf[CHARTERS + 1];                        /* the node that has that log, and completes the adoption */
 bool isLed[CHARTERS + 1];
 
 /* All entries that ever existed form a tree, and a log is the number of its last entry. The empty log is 0. */
@@ -251,10 +252,15 @@ inline restore(n, log, h, t) { when(log <= entries && termOf[log] <= t); newFold
 #define NEEDS_NO_PEERS(n, ids) (NO_PEERS || isAdopted[n] || (ids) == ALL)
 #define PEERS_AGREE(n, ids)    (NEEDS_NO_PEERS(n, ids) || (agreed[n] | (ids)) == ALL)
 
-inline findCharter(marks, base) {
+/* Founders that have heard the same marks draft the same charter. */
+inline findCharter(n, marks) {
   k = charters + 1;
-  for (x : 1 .. charters) { k = (marksOf[x] == marks && baseOf[x] == base -> x : k) };
-  if :: k > charters -> charters = k; marksOf[k] = marks; founders[k] = IDS(marksOf[k]); baseOf[k] = base :: else fi
+  for (x : 1 .. charters) { k = (marksOf[x] == marks && baseOf[x] == 0 && last[n] == 0 -> x : k) };
+  if
+  :: k > charters ->
+     charters = k; marksOf[k] = marks; founders[k] = IDS(marksOf[k]); baseOf[k] = last[n]; authorOf[k] = (last[n] != 0 -> n : 0)
+  :: else
+  fi
 }
 
 /* A peer agrees if it is without the group at some time after the question. */
@@ -269,7 +275,7 @@ inline draft(n, marks) {
   when(!HAS_PROMISED(n) && MARK(marks, n) == mark[n] && charters < CHARTERS && PEERS_AGREE(n, IDS(marks)) &&
        (last[n] == 0 -> IDS(marks) == first[n] :
         (isAdopted[n] || ADOPTS_ITSELF(n)) && IDS(marks) == (voterIds[last[n]] | outgoingIds[last[n]])));
-  findCharter(marks, last[n]);
+  findCharter(n, marks);
   holdCharter(n, k, true, (isOpen[n] && charter[n] == k))
 }
 
@@ -288,7 +294,7 @@ inline openCharter(n) { when(last[n] == 0 && MAY_OPEN(n)); holdCharter(n, charte
 
 /* The charter's marks replace those of the latest configuration, in term t. That also ends a renewal. */
 inline completeAdoption(n, t) {
-  when(last[n] != 0 && MAY_OPEN(n) && t > term[n] && entries < ENTRIES);
+  when(last[n] != 0 && authorOf[charter[n]] == n && MAY_OPEN(n) && t > term[n] && entries < ENTRIES);
   for (x : 1 .. entries) {
     promise(termsKeepGrowing, !OF(x, history[n]) || termOf[x] < t)
   };
@@ -327,7 +333,7 @@ inline dropCharter(n, c) {
 /* The hosts have recorded their first folders. The charter is open at once, but not promised. */
 inline useRecord(n) {
   when(last[n] == 0 && charter[n] == 0 && mark[n] == 1 && IN(n, first[n]));
-  list = ONES(first[n]); findCharter(list, 0);
+  list = ONES(first[n]); findCharter(n, list);
   holdCharter(n, k, false, true)
 }
 

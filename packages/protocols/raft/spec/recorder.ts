@@ -135,7 +135,7 @@ export class Recorder {
     if (message !== undefined) {
       // A leader's charter is open, and one that a roll call passes on only if a record has opened it.
       const isPassedOn =
-        message.body!.$case === "rollCall" && (!held.isOpen || before?.charter!.groupId === groupId);
+        message.body!.$case === "rollCall" && (!held.isOpen || before?.charter?.groupId === groupId);
       this.#add(s, isPassedOn ? "promiseCharter" : "takeCharter", numbers.charter(groupId));
     } else if (!before?.isPromised || before.charter!.groupId !== groupId) {
       numbers.addCharter(groupId, this.#historyOf(s));
