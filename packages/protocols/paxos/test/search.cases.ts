@@ -1,4 +1,5 @@
 import { setImmediate } from "node:timers/promises";
+import { rareSituations } from "@coterie/raft/test/search/member-walks";
 import { depth, isShort, slowUnless } from "@coterie/test-support";
 import { search } from "@coterie/test-support/search/search";
 import { walk } from "@coterie/test-support/search/walk";
@@ -32,5 +33,5 @@ for (const one of walks)
       (count) => count < depth(one.name === "synod-walks" ? 500 : 40),
     );
     t.is(violation, undefined);
-    t.deepEqual(isShort ? [] : missed, []);
+    t.deepEqual(isShort ? [] : missed.filter((situation) => !rareSituations.includes(situation)), []);
   });

@@ -4,6 +4,7 @@ import { search } from "@coterie/test-support/search/search";
 import { walk } from "@coterie/test-support/search/walk";
 import test from "ava";
 import { cores, small, walks } from "./search/scopes.ts";
+import { rareSituations } from "./support/search/member-walks.ts";
 
 // A search blocks the event loop, so no other test runs beside it, and the loop turns before each.
 for (const [name, core] of Object.entries(cores)) {
@@ -27,5 +28,5 @@ test.serial("no step of random walks violates a property", async (t) => {
   await setImmediate();
   const { violation, missed } = walk(walks[0], 1, (count) => count < depth(40));
   t.is(violation, undefined);
-  t.deepEqual(isShort ? [] : missed, []);
+  t.deepEqual(isShort ? [] : missed.filter((situation) => !rareSituations.includes(situation)), []);
 });

@@ -1,4 +1,5 @@
 import { setImmediate } from "node:timers/promises";
+import { rareSituations } from "@coterie/raft/test/search/member-walks";
 import { depth, isShort } from "@coterie/test-support";
 import { search } from "@coterie/test-support/search/search";
 import { walk } from "@coterie/test-support/search/walk";
@@ -18,5 +19,5 @@ test.serial("no step of random walks violates a property", async (t) => {
   await setImmediate();
   const { violation, missed } = walk(walks[0], 1, (count) => count < depth(40));
   t.is(violation, undefined);
-  t.deepEqual(isShort ? [] : missed, []);
+  t.deepEqual(isShort ? [] : missed.filter((situation) => !rareSituations.includes(situation)), []);
 });

@@ -1,6 +1,5 @@
 // At the end of a walk, the faults end. If a quorum of listed folders is left, the group must recover by itself. Otherwise it must
 // take the way out that it names: the adoption of all folders.
-import { demand } from "@coterie/test-support/search/search";
 import { surroundingsOf } from "./histories.ts";
 import { checkMembers, pastOf } from "./properties.ts";
 import { lists, mayCommit, mayElect, quorumsOf } from "./quorums.ts";
@@ -13,26 +12,31 @@ export function checkCalm(scene, setup, reach) {
   const replace = (id, action) => scene.act(id, `${action} ${surroundingsOf(id, views(), pastOf(views()))}`);
   for (const { id, isOld } of views()) if (isOld) scene.act(id, "upgrade confirmed");
   for (const id of ids) scene.finishJobs(id);
+  scene.loseMessages();
   if (views().some((view) => hasOtherKind(view, views()))) return;
   const mustRecover = hasQuorum(views(), setup);
   if (!mustRecover) {
     const kept = views().find(
       (view) => view.disk.log.length > 0 && !view.isWitness && view.voters.includes(view.id),
     );
-    // An adoption needs a voter that has the entries.
-    for (const { id, history, isWitness } of views())
-      if (kept !== undefined && history === kept.history) replace(id, "adopt");
+    // An adoption needs a voter that has the entries. It cannot use folders of another history, or with other voters.
+    for (const { id, history, isWitness, voters } of views())
+      if (kept !== undefined && history === kept.history && voters === kept.voters && voters.includes(id))
+        replace(id, "adopt");
       else if (kept === undefined && setup.first.voters.includes(id)) replace(id, "empty founder");
       else replace(id, isWitness ? "empty witness" : "empty joiner");
   }
   for (let round = 0; round < roundsMax && !isWhole(views()); round++) {
     playRound(scene, ids, round);
+    // A witness that is ahead of the adopted logs stops, and must be emptied.
+    for (const { id, stop, isWitness } of views())
+      if (stop && isWitness && !mustRecover) replace(id, "empty witness");
     checkMembers(views(), { first: views().map((view) => ({ ...view, committed: [], former: [] })), reach });
   }
-  demand(
-    isWhole(views()),
-    `the group does not recover ${mustRecover ? "by itself" : "by an adoption of all"}`,
-  );
+  if (!isWhole(views())) {
+    const way = mustRecover ? "by itself" : "by an adoption of all";
+    throw new Error([`the group does not recover ${way}`, ...views().map(describe)].join("\n"));
+  }
   reach("votes return without help", mustRecover && views().some(({ kind }) => kind !== "first"));
   reach("adoption ends a wait", !mustRecover);
 }
@@ -93,3 +97,6 @@ function playRound(scene, ids, round) {
     act(id, "peersAgree");
   }
 }
+
+const describe = ({ disk, role, term, history, log, commitIndex, voters, stop, obstacle = "" }) =>
+  `  ends: ${disk.id} ${disk.mark}, ${stop ?? role} in ${term} of ${history}, voters ${voters}, ${commitIndex} of ${log.length} committed. ${obstacle}`;

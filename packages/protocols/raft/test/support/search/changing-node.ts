@@ -7,7 +7,7 @@ export class ChangingNode extends ReplacedNode {
   isCalled = false;
 
   actions() {
-    const { role, members } = this.core.inspection;
+    const { role, members } = this.core.s;
     const actions = super.actions().filter(({ kind }) => kind !== "leaveJoint" || members.isJoint);
     if (role !== "leader" || members.isJoint || this.stop !== undefined) return actions;
     const own = members.learners.length > 1 ? ["promoteAll"] : [];

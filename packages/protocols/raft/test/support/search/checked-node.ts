@@ -86,8 +86,16 @@ export class CheckedNode extends ChangingNode {
     const { $case, value } = message.body ?? {};
     const { term, vote, commit, log } = this.core.s;
     const last = { ...log.last };
+    const [voter, hasVoted] = [this.core.s.heard.get(from), this.core.s.votes.has(from)];
     super.receive(from, message);
     const { s } = this.core;
+    if (
+      hasVoted &&
+      s.heard.get(from)?.mark !== voter?.mark &&
+      value?.granted === undefined &&
+      value?.free === undefined
+    )
+      demand(!s.votes.has(from), "a candidate keeps the vote of another folder");
     // Roll calls and surveys need no common term.
     if (message.term < term && !/rollCall|readResponse/.test($case))
       demand(
@@ -121,6 +129,21 @@ export class CheckedNode extends ChangingNode {
     super.step(input);
     this.checkDurability();
     this.checkReadiness();
+    this.checkCandidacy();
+  }
+
+  /** A folder campaigns only if it is listed, or was until a change that may not be committed. */
+  checkCandidacy() {
+    const { role, members, commit } = this.core.s;
+    if (role !== "candidate" && role !== "pre-candidate") return;
+    const own = this.disk();
+    const known = [members, this.core.membersAt(commit), this.core.membersAt(members.index - 1)];
+    const isListed = known.flatMap(quorumsOf).some(({ voters }) => voters.some((voter) => lists(voter, own)));
+    // A candidate of Multi-Paxos may borrow entries that take its vote.
+    demand(
+      isListed || this.core.s.askedMembers !== undefined,
+      "a folder campaigns although it is not listed",
+    );
   }
 
   sending({ term, mark, body: { $case, value } }) {

@@ -2,7 +2,7 @@
 // an input, and the connected nodes exchange the messages that follow. The other messages are late. In each round of episodes,
 // some nodes are cut off, the others go on, and the former return.
 
-export function* episodes(walk, draws, nodes, kinds) {
+export function* episodes(walk, draws, { nodes, records }, kinds) {
   const [cutChance, interruptChance] = [draws.pick([0, 0, 0.1, 0.3]), draws.pick([0.3, 0.9])];
   let [connected, late, seen] = [nodes, [], 0];
   const has = (kind) => kinds.includes(kind);
@@ -18,7 +18,7 @@ export function* episodes(walk, draws, nodes, kinds) {
       .sort((a, b) => b.term - a.term)[0];
 
   /** Delivers these messages and their consequences. A cut lets only some messages of one wave arrive, and none after it. */
-  function* exchange(queue = [], isCut = draws.chance(cutChance), stalls = () => false) {
+  function* exchange(queue = [], isCut = draws.chance(cutChance), { stalls, isLate } = {}) {
     const stalled = has("stall") && draws.chance(0.15) ? draws.pick(nodes) : undefined;
     for (let waves = isCut ? draws.pick([1, 2, 3, 3, 3, 4, 5, 6]) : 20; ; waves--) {
       for (const message of walk.sent.slice(seen)) (isConnected(message) ? queue : late).push(message);
@@ -26,8 +26,8 @@ export function* episodes(walk, draws, nodes, kinds) {
       if (waves === 0 || queue.length === 0) break;
       while (queue.length > 0) {
         const [message] = queue.splice(draws.chance(0.2) ? draws.float() * queue.length : 0, 1);
-        if (waves === 1 && draws.chance(0.6)) late.push(message);
-        else yield message.to === stalled || stalls(message) ? message.stalling : message;
+        if (isLate?.(message) || (waves === 1 && draws.chance(0.6))) late.push(message);
+        else yield message.to === stalled || stalls?.(message) ? message.stalling : message;
       }
     }
     late.push(...queue);
@@ -108,6 +108,19 @@ export function* episodes(walk, draws, nodes, kinds) {
     }
   }
 
+  /** Founders are elected one after the other, and their first entries reach few nodes. */
+  function* foundTwice() {
+    for (let count = 0; count < 3; count++) {
+      const id = draws.pick(idsOf(({ role, callsRoll }) => role !== "leader" && callsRoll));
+      if (id === undefined) return;
+      yield* walk.actions(id, /^campaign/);
+      const reached = draws.chance(0.5) ? draws.pick(nodes) : "";
+      const isLate = ({ to, message }) =>
+        /append|heartbeat|rollCall/.test(message.body?.$case) && to !== reached;
+      yield* exchange([], false, { isLate });
+    }
+  }
+
   /** Most or all nodes get other folders at once. The operator may adopt them. */
   function* loseMany() {
     const isAdopted = has("adopt") && draws.chance(0.8);
@@ -141,7 +154,7 @@ export function* episodes(walk, draws, nodes, kinds) {
     connected = before;
     const timeout = walk.actions(leader()?.id ?? id, /^timeout/);
     yield* timeout;
-    yield* exchange([], false, (message) => message.to === id && message.message.snapshot);
+    yield* exchange([], false, { stalls: ({ to, message }) => to === id && message.snapshot });
     if (draws.chance(0.7)) yield* walk.actions(id, /^restart/);
   }
 
@@ -217,6 +230,7 @@ export function* episodes(walk, draws, nodes, kinds) {
   }
 
   if (draws.chance(0.15)) connected = without(nodes);
+  if (records !== undefined && draws.chance(0.6)) yield* foundTwice();
   yield* exchange();
   if (draws.chance(0.9)) yield* begin();
   for (;;) {

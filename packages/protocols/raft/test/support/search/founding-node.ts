@@ -28,10 +28,10 @@ export class FoundingNode extends CheckedNode {
   }
 
   /** Whether a process may begin with this open charter. */
-  mayBeOpen({ charter }) {
+  mayBeOpen({ charter, isPromised }) {
     const { recorded } = this.core.s.options.founding;
     const isRecorded = charter.configuration.voters.every(({ id, mark }) => recorded?.get(id) === mark);
-    return this.start.isHasty || isRecorded || this.epoch > Math.max(1, this.restoredAt);
+    return this.start.isHasty || (isRecorded && !isPromised) || this.epoch > Math.max(1, this.restoredAt);
   }
 
   receive(from, message) {

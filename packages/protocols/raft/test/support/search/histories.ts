@@ -30,7 +30,10 @@ export function checkHistories(views, past, reach) {
     ...histories.keys(),
     ...beginnings.filter(isAdoption).map(({ history }) => history),
   ]);
-  for (const { stop } of views) demand(stop === undefined || binding.size > 1, `a member stops: ${stop}`);
+  for (const { stop, kind, history } of views) {
+    const isStray = kind !== "first" && past.led.some((one) => one.history !== history);
+    demand(stop === undefined || binding.size > 1 || isStray, `a member stops: ${stop}`);
+  }
 
   for (const beginning of beginnings) {
     if (beginning.isVouchedFor) continue;

@@ -87,11 +87,12 @@ export class MemberNode extends SearchedNode {
 
   /** Each folder draws other numbers. Marks and the ids of histories stay small. */
   ownRandom() {
-    const { mark } = this;
+    const { mark, core } = this;
     const share = ((37 * mark) % 1_009) / 1_009;
     const small = { [2 ** 20 - 1]: 0, [2 ** 31 - 1]: mark };
     return {
-      uint32: () => mark - 1,
+      // A running core draws the mark of the next folder.
+      uint32: () => (this.core === core ? mark - 1 : this.mark),
       between: (min, max) => small[max] ?? min + Math.floor(share * (max - min)),
     };
   }
@@ -150,11 +151,11 @@ export class MemberNode extends SearchedNode {
   /** An entry of the log, from memory or from the journal. */
   entry(index) {
     const isEntry = ({ record }) => record.$case === "entry" && record.value.index === index;
-    return this.core.inspection.log.entry(index) ?? this.journal.findLast(isEntry).record.value;
+    return this.core.s.log.entry(index) ?? this.journal.findLast(isEntry).record.value;
   }
 
   log() {
-    const { base, lastIndex } = this.core.inspection.log;
+    const { base, lastIndex } = this.core.s.log;
     const names = this.snapshot?.entries.slice(0, base.index) ?? [];
     while (names.length < lastIndex) names.push(nameOf(this.entry(names.length + 1)));
     return names;
@@ -196,7 +197,7 @@ export class MemberNode extends SearchedNode {
   receive(from, message) {
     if (message.snapshot) return this.install(from, message);
     const { $case, value } = message.body;
-    const { role, term, log } = this.core.inspection;
+    const { role, term, log } = this.core.s;
     // A member that hears from a leader ignores candidates, which is the same as losing their requests. So it stops waiting.
     if (campaigning.has($case) && !value.transfer && (message.term >= term || /poll|look/.test($case)))
       this.core.forgetLeader(this.now);
@@ -216,14 +217,14 @@ export class MemberNode extends SearchedNode {
 
   /** Gives an input that may let a leader commit entries, with the members from before this input. */
   deciding(input) {
-    const { role, term, members } = this.core.inspection;
+    const { role, term, members } = this.core.s;
     input();
-    const after = this.core.inspection;
+    const after = this.core.s;
     this.noteCommits(role === "leader" && after.term === term ? members : undefined);
   }
 
   noteCommits(members) {
-    const { term, commitIndex } = this.core.inspection;
+    const { term, commit: commitIndex } = this.core.s;
     if (commitIndex <= this.committed.length) return;
     const quorums = members && quorumsOf(members);
     const names = this.log().slice(this.committed.length, commitIndex);
@@ -233,7 +234,7 @@ export class MemberNode extends SearchedNode {
   }
 
   observe() {
-    const { role, term, members } = this.core.inspection;
+    const { role, term, members } = this.core.s;
     this.noteCommits(undefined);
     if (role !== "leader" || this.led.at(-1)?.term === term) return;
     const [history, log] = [this.history(), this.log()];
@@ -244,7 +245,7 @@ export class MemberNode extends SearchedNode {
   }
 
   actions() {
-    const { role, members, log } = this.core.inspection;
+    const { role, members, log } = this.core.s;
     const own = ["propose", "read", ...this.transfers.map((to) => `endTransfer ${to}`)];
     if (role !== "leader") own.push("campaign", "hint");
     else {
@@ -309,7 +310,7 @@ export class MemberNode extends SearchedNode {
   }
 
   takeSnapshot() {
-    const { index, term, time } = this.core.inspection.log.position(this.applied.length);
+    const { index, term, time } = this.core.s.log.position(this.applied.length);
     const { configuration, index: configurationIndex } = this.core.membersAt(index);
     const meta = { index, term, time, configuration, configurationIndex };
     const { history } = this.committed[index - 1];
@@ -334,7 +335,7 @@ export class MemberNode extends SearchedNode {
 
   view() {
     const { id, former, led, began, committed, applied, reads } = this;
-    const { role, term, commitIndex, members } = this.core.inspection;
+    const { role, term, commit: commitIndex, members } = this.core.s;
     const membersIndex = members.index;
     return {
       id,

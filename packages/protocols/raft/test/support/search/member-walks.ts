@@ -45,7 +45,7 @@ function drawList(draws, nodes, witness) {
  * a record from some time after its own replacement, or none.
  */
 function drawRecords(draws, voters) {
-  const times = Object.fromEntries(voters.map((id) => [id, draws.pick([0, 0, 1, 2])]));
+  const times = Object.fromEntries(voters.map((id) => [id, draws.pick([0, 0, 0, 1, 2])]));
   const recordAt = (time) =>
     Object.fromEntries(voters.map((id) => [id, markOf(id, times[id] > time ? 99 : 0)]));
   const holders = voters.filter(() => draws.chance(0.9));
@@ -105,7 +105,7 @@ function draw(draws, protocol) {
     budgets: Object.fromEntries(
       kinds.map((kind) => [kind, faults.includes(kind) ? draws.pick([0, 1, 9]) : 20]),
     ),
-    guide: (walk) => episodes(walk, draws, nodes, kinds),
+    guide: (walk) => episodes(walk, draws, setup, kinds),
     allows: (action, views) => allows(action, views, setup),
     argumentOf({ to, name }, views) {
       if (/^(empty|restore|adopt|upgrade)/.test(name)) return surroundingsOf(to, views, pastOf(views));
@@ -159,6 +159,17 @@ function isOutvoted(id, views) {
     !mayElect(led.find(isFirst).quorums, (voter) => voter.id === id)
   );
 }
+
+/** Only long runs are sure to reach these situations. */
+export const rareSituations = [
+  "rival charters have leaders",
+  "copy adopts itself",
+  "folder of another history stops",
+  "restored node returns as a witness",
+  "witness installs a snapshot",
+  "leader is elected in a joint configuration",
+  "whole list of members is accepted",
+];
 
 /** The walks of a protocol with `createCore`, `codec` and `termStep`. */
 export function memberWalks(name, protocol, ownSituations = []) {

@@ -75,7 +75,8 @@ function checkLog({ log, applied, disk, isWitness, term, membersIndex }, { begin
     "a member does not use the latest configuration in its log",
   );
   // An adoption does not wait for the changes before it.
-  const from = log.findLastIndex((name) => beginnings.some(({ entry }) => entry === name));
+  const adoptions = beginnings.map(({ entry }) => entry);
+  const from = log.findLastIndex((name) => adoptions.includes(name));
   const changes = log.filter((name, at) => at >= from && isChange(name) && !isDecided(name, at));
   demand(changes.length <= 1, "a member change begins before the previous one is committed");
 }

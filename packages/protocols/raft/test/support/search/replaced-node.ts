@@ -25,6 +25,8 @@ export class ReplacedNode extends CalledNode {
   isOriginal = this.isOld || (this.start.isFounder && this.start.isHasty);
   /** The peers that have not agreed to the core's question. */
   awaitedPeers = undefined;
+  /** Whether the core has dropped the entries of another charter, and is about to store a new mark for that. */
+  hasDroppedLog = false;
   /** Why the process has stopped. */
   stop = undefined;
   /** The content of this node's folders, after each write. */
@@ -72,12 +74,25 @@ export class ReplacedNode extends CalledNode {
 
   restart() {
     Object.assign(this, { proposal: undefined, ticket: undefined, forwardedReads: [] });
-    Object.assign(this, { awaitedPeers: undefined, stop: undefined, epoch: this.epoch + 1 });
+    Object.assign(this, {
+      awaitedPeers: undefined,
+      stop: undefined,
+      hasDroppedLog: false,
+      epoch: this.epoch + 1,
+    });
     super.restart();
   }
 
   store(written) {
+    const before = this.hasDroppedLog ? this.view() : undefined;
     super.store(written);
+    if (before !== undefined && HardState.decode(this.hardState.record.value).folder.mark !== this.mark) {
+      this.former = [
+        ...this.former,
+        { ...before, former: [], committed: [], applied: [], commitIndex: 0, toJSON: undefined },
+      ];
+      Object.assign(this, { led: [], began: [], hasDroppedLog: false, isOriginal: false, kind: "empty" });
+    }
     if (this.setup.copiesEachWrite) this.backUp();
     const end = endOf(this.stored());
     if (isAhead(this.adoptedEnd, end)) this.adoptedEnd = end;
@@ -147,7 +162,11 @@ export class ReplacedNode extends CalledNode {
   }
 
   receive(from, message) {
-    if (!this.ignores(message)) super.receive(from, message);
+    if (this.ignores(message)) return;
+    const { s } = this.core;
+    const [history, { mark }, { commit }] = [this.history(), s.folder, s];
+    super.receive(from, message);
+    this.hasDroppedLog ||= s.folder.mark !== mark && commit === 0 && history !== this.history();
   }
 
   sendSnapshot(effect) {
@@ -202,10 +221,14 @@ export class ReplacedNode extends CalledNode {
   observe() {
     super.observe();
     const { s } = this.core;
-    demand(this.isOld || s.folder.mark === this.mark, "a folder does not have a mark of its own");
+    demand(
+      this.isOld || s.folder.mark === this.mark + Number(this.hasDroppedLog),
+      "a folder does not have a mark of its own",
+    );
     this.noteAdoption();
-    const { isUnconfirmed, members } = this.core.inspection;
-    const hasReturned = this.kind !== "first" && !isUnconfirmed && members.markOf(this.id) === this.mark;
+    const { members } = s;
+    const hasReturned =
+      this.kind !== "first" && members.index <= s.commit && members.markOf(this.id) === this.mark;
     const which = { empty: "emptied", copy: "restored", adopted: "adopted" }[this.kind];
     this.reach(`${which} node returns as a ${this.start.isWitness ? "witness" : "voter"}`, hasReturned);
     this.reach(`${which} node leads`, hasReturned && s.role === "leader");
@@ -237,10 +260,10 @@ export class ReplacedNode extends CalledNode {
 
   view() {
     const { kind, around, adoptedEnd, stop, isOld, start } = this;
-    const { members, isUnconfirmed } = this.core.inspection;
+    const { members, isUnconfirmed, obstacle } = this.core.inspection;
     return {
       ...super.view(),
-      ...{ kind, around, adoptedEnd, stop, isOld, start, isUnconfirmed },
+      ...{ kind, around, adoptedEnd, stop, isOld, start, isUnconfirmed, obstacle },
       voters: members.voters.join(""),
       awaitsAdoption: kind === "adopted" && this.core.s.folder.isAdopted,
     };

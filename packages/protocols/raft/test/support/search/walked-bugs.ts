@@ -35,7 +35,7 @@ const rows = {
     [
       "copy-keeps-its-mark",
       "if (found.restoredAt === restoredAt) return found;",
-      "if (!isAdopted || found.restoredAt === restoredAt) return found;",
+      "if (!isAdopted || found.restoredAt === restoredAt) return { ...found, restoredAt };",
     ],
     [
       "copy-stays-original",
@@ -46,11 +46,7 @@ const rows = {
     ["copy-is-adopted", "isAdopted: hasEntries && isAdopted", "isAdopted: hasEntries"],
   ],
   [`${core}member-state.ts`]: [
-    [
-      "mark-is-not-stored",
-      "if (hasNewMark || stored?.restoredAt !== this.folder.restoredAt)",
-      "if (stored === undefined)",
-    ],
+    ["mark-is-not-stored", "if (hasNewMark || stored?.isRecovered)", "if (stored === undefined)"],
   ],
   [`${core}folders/renewal.ts`]: [
     ["renewal-in-one-entry", "    outgoing,\n    outgoingCommitQuorum,\n", ""],
@@ -99,7 +95,7 @@ const rows = {
     ["adoption-skips-no-terms", "random.between(2 ** 14, 2 ** 15)", "1"],
   ],
   [`${core}folders/charter.ts`]: [
-    ["history-id-without-marks", "/${marks}`", "`"],
+    ["history-id-without-marks", "const marks = s.members.voters.map(markOf);", "const marks = 0;"],
     ["rival-charter-keeps-its-entries", "  s.log.reset(logStart);\n  s.persistence.reset(logStart);\n", ""],
   ],
 
