@@ -211,7 +211,6 @@ trial("a generated app's containers become ready, remove a dead node, and start 
     COTERIE_CLUSTER: "production",
     COTERIE_PEERS: peers("n1", "n2", "n3"),
     COTERIE_SECRET: randomBytes(32).toString("hex"),
-    COTERIE_START: "found",
   };
   const folder = newFolder();
   const { serve } = await deploy(t, ["n1", "n2", "n3"], async (name, address) => {

@@ -289,6 +289,10 @@ export abstract class ReplicationState {
   rollCalls: RollCalls = new RollCalls();
   /** Whether this member has joined a group that existed already. Its own list of first voters then means nothing. */
   hasJoined: boolean;
+  /** The members that an empty log has without a charter. */
+  givenMembers: Members;
+  /** The commit index in the leader's latest request to append. */
+  leaderCommit = 0;
   /** As in `LeaderInspection`. */
   lostDiskSeenBy: readonly NodeId[] = [];
   continuesFromCopy: boolean;
@@ -310,6 +314,7 @@ export abstract class ReplicationState {
     this.charter = stored.charter;
     this.hasJoined = stored.joined === true;
     if (this.hasJoined && recovered.snapshot.index === 0) this.history.reset(noMembers);
+    this.givenMembers = this.hasJoined ? noMembers : new Members(0, recovered.configuration);
     this.continuesFromCopy = isJustRecovered(recovered, term);
     this.aloneAt = stored.aloneAt;
     this.continuation = stored.continuation;

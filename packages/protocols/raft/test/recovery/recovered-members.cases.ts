@@ -58,7 +58,7 @@ async function sharedJournal(configurations) {
   return disk;
 }
 
-test("a recovery keeps the addresses, the log's time and the marks, and drops the old quorums and the vote", async (t) => {
+test("a recovery keeps the addresses and the log's time, lists the survivor's mark, and drops the old quorums and the vote", async (t) => {
   const weighted = named("abc", () => ({ set: 0, weight: 1 }));
   for (const before of [
     members("abc", "", "", { commitQuorum: 3 }),
@@ -75,12 +75,30 @@ test("a recovery keeps the addresses, the log's time and the marks, and drops th
     const { recovered, members: after } = await inStoredGroup(disk, protocol, "g", openJournal, (all) => all);
     const expected = members("ab", "", "", { firstMembers: `a, b, c; recovered in term ${term}` });
     expected.voters.push({ id: "x", address: "", mark: -1 });
-    expected.voters[0].mark = 5;
+    expected.voters[0].mark = term;
     expected.voters[1].mark = -1;
     t.deepEqual(after, Configuration.decode(Configuration.encode(expected).finish()));
     t.like(recovered.log.last, { index: 2, term, time: 77 });
-    t.like(HardState.decode(recovered.state), { term, vote: "", folder: { mark: 5, isOriginal: true } });
+    t.like(HardState.decode(recovered.state), { term, vote: "", folder: { mark: term, isOriginal: true } });
   }
+});
+
+test("a founder that was opened without voters can be recovered", async (t) => {
+  const disk = memoryDisk();
+  const charter = { charter: { groupId: 7, configuration: members("abc") }, isPromised: true, isOpen: true };
+  const records = [
+    { $case: "bootstrap", value: { group: "g", configuration: members("") } },
+    { $case: "state", value: HardState.encode({ term: 1, vote: "", charter }).finish() },
+    {
+      $case: "entry",
+      value: { index: 1, term: 1, kind: EntryKind.NOOP, time: 1, origin: "", id: 0, data: new Uint8Array() },
+    },
+  ];
+  {
+    await using journal = await openJournal(disk, where("g"));
+    await journal.append(records.map((record) => JournalRecord.encode({ record }).finish()));
+  }
+  t.deepEqual((await recoverQuorum(protocol, disk, { group: "g", id: "b" })).before.voters, ["a", "b", "c"]);
 });
 
 test("the term of a recovery is far beyond the stored term and the log's, and differs between survivors", async (t) => {

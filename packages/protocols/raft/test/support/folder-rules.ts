@@ -228,6 +228,45 @@ export function testFolderRules(name, Core) {
     t.is(cores.get("a").is.members.markOf("c"), 30);
   });
 
+  scene("a node without voters forgets those of a charter whose folders are lost", (t) => {
+    const cores = group();
+    cores.join("d");
+    cores.filter = (e) => (e.to === "d" && kindOf(e) === "appendRequest" ? undefined : e);
+    cores.get("a").core.changeMembers({ voters: voters(...abc), learners: voters("d") }, cores.now);
+    t.deepEqual(cores.run(500).get("d").is.members.voters, abc);
+    for (const id of abc) cores.replaceDisk(id);
+    cores.run(5_000);
+    const value = { asks: false, standing: 1, lastIndex: 0, lastTerm: 0 };
+    for (const from of abc)
+      cores.receive({
+        from,
+        to: "d",
+        message: {
+          term: 0,
+          mark: 1,
+          toMark: cores.get("d").is.folder.mark,
+          body: { $case: "rollCall", value },
+        },
+      });
+    t.deepEqual(cores.run(50).get("d").is.members.voters, []);
+  });
+
+  scene("an emptied voter that was added later is not ready halfway through the log", (t) => {
+    const cores = coresOf(abc, { messageBytesMax: 1, inFlightMessagesMax: 1 })
+      .start()
+      .put("a", "1", "2", "3");
+    cores.join("d");
+    cores.get("a").core.probe(["d"], cores.now);
+    cores
+      .run(100)
+      .get("a")
+      .core.changeMembers({ voters: voters(...abc, "d"), learners: [] }, cores.now);
+    cores.run(1_000).replaceDisk("d");
+    cores.filter = (e) => (e.to === "d" && cores.get("d").is.commitIndex > 0 ? undefined : e);
+    const { is } = cores.run(500).get("d");
+    t.deepEqual([is.commitIndex > 0, is.members.isVoter("d"), is.isUnconfirmed], [true, false, true]);
+  });
+
   /** b has acknowledged the first entry of a second history, but knows of no commit. Returns the first one's messages to b. */
   function begunAgain(cores) {
     const late = cores.put("a", "lost").sent.filter(({ from, to }) => from === "a" && to === "b");

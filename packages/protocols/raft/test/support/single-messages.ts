@@ -10,7 +10,8 @@ export const led = (options = {}) =>
 export function tell(cores, from, to, $case, value, more = {}) {
   cores.drop();
   const mark = cores.members.get(from)?.is.folder.mark || undefined;
-  cores.receive({ from, to, message: { term: 1, mark, body: { $case, value }, ...more } });
+  const { charterId } = cores.get(to).is;
+  cores.receive({ from, to, message: { term: 1, mark, charterId, body: { $case, value }, ...more } });
   return Object.fromEntries(cores.network.map(({ message: { body } }) => [body.$case, body.value]));
 }
 

@@ -68,7 +68,7 @@ export function holdCharter(s: ReplicationState, held: HeldCharter | undefined):
   s.charter = held;
   s.persistence.stateChanged();
   if (s.log.lastIndex > 0 || !(wasOpen || held?.isOpen)) return;
-  s.history.reset(firstMembers(s.members, held));
+  s.history.reset(firstMembers(s.givenMembers, held));
   s.membersChanged();
 }
 

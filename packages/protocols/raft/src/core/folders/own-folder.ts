@@ -110,7 +110,8 @@ export function watchOwnVote(s: ReplicationState): void {
     return;
   }
   if (s.lostDiskSeenBy.length === 0 && !folder.isCopy) return;
-  const isCurrent = isListed || (s.leader !== null && log.term(commit) === s.term);
+  const isCurrent =
+    isListed || (s.leader !== null && log.term(commit) === s.term && commit >= s.leaderCommit);
   if (!isCurrent || commit === 0 || members.index > commit) return;
   s.lostDiskSeenBy = [];
   // An adopted learner may have to follow the adoption of the voters.

@@ -33,6 +33,7 @@ export function joinIfMember(
 ): void {
   if (!introduction?.added || s.log.lastIndex > 0 || !hasOtherFirstMembers(s, there)) return;
   s.hasJoined = true;
+  s.givenMembers = noMembers;
   holdCharter(s, undefined);
   s.history.reset(noMembers);
   s.membersChanged();

@@ -221,6 +221,7 @@ export function onAppendRequest(s: ReplicationState, from: NodeId, request: Appe
   const { prevLogIndex, prevLogTerm, entries, leaderCommit, round } = request;
   if (!areValid(s, prevLogIndex, entries)) return;
   if (contradictsCommit(s, request)) return s.ask({ type: "notice", what: "diverged", peer: from });
+  s.leaderCommit = leaderCommit;
   const accept = (index: number): void =>
     s.sendOnceDurable(from, { $case: "appendResponse", value: accepted(index, round) }, index);
 

@@ -1,7 +1,7 @@
 import type { NodeId } from "@coterie/host";
 import { Members, type SnapshotMeta, type SnapshotOrigin } from "@coterie/log-engine";
 import { recoveredIn } from "../fingerprint.ts";
-import { hasOtherGroupId } from "../folders/charter.ts";
+import { hasOtherGroupId, hasRivalEntries } from "../folders/charter.ts";
 import { becomeFollower } from "../leadership.ts";
 import { hasOtherFirstMembers } from "../membership/first-members.ts";
 import type { Progress } from "../replication/progress.ts";
@@ -31,7 +31,8 @@ export function acceptsSnapshot(
   s: ReplicationState,
   { groupId, firstMembers, hasState }: SnapshotOrigin,
 ): boolean {
-  if (hasState === s.options.isWitness || hasOtherGroupId(s, groupId)) return false;
+  if (hasState === s.options.isWitness || hasOtherGroupId(s, groupId) || hasRivalEntries(s, groupId))
+    return false;
   if (firstMembers === undefined) return true;
   const isBeforeRecovery = recoveredIn(firstMembers) < recoveredIn(s.members.configuration.firstMembers);
   return !isBeforeRecovery && !hasOtherFirstMembers(s, firstMembers);

@@ -68,7 +68,7 @@ export async function recoverQuorum(
 /** Recovers a group in its own journal or in a shared journal. Throws `OptionError` and `GroupStateError`. */
 export async function recover(
   protocol: Protocol,
-  { recovered, members, append }: StoredGroup,
+  { recovered, members: stored, append }: StoredGroup,
   { group, id, voters: wanted = [id], acceptLoss = false }: QuorumRecovery,
 ): Promise<QuorumRecoveryReport> {
   const { GroupStateError, OptionError } = protocol.errors;
@@ -79,6 +79,9 @@ export async function recover(
       `voters (${voters.join(", ")}) must include this node, ${id}, and each node only once.`,
     );
   const { log, snapshot } = recovered;
+  // A founder that was opened without voters has them only in its charter.
+  const { charter } = HardState.decode(recovered.state ?? new Uint8Array());
+  const members = stored.voters.length > 0 ? stored : (charter?.charter?.configuration ?? stored);
   if (log.lastIndex === 0)
     throw new GroupStateError(
       `Group ${group} has no data in this folder. Check that it is the right folder, or recover another node.`,
