@@ -1,6 +1,16 @@
 // Which changes to a stopped node's folder make it a copy.
 import { execFileSync } from "node:child_process";
-import { chmodSync, linkSync, readdirSync, renameSync, rmSync, statSync, utimesSync } from "node:fs";
+import {
+  chmodSync,
+  linkSync,
+  mkdirSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileDisk, memoryDisk, openMirroredFile } from "@coterie/storage";
@@ -95,6 +105,14 @@ onFiles("an upgrade changes the time of the lock, so that rsync restores it as a
   utimesSync(join(node, "host/lock"), 1, 1);
   await start(node);
   t.not(statSync(join(node, "host/lock")).mtimeMs, 1_000);
+});
+
+test("the search for groups skips a user's files", async (t) => {
+  const [directory] = foldersOf(t);
+  await using host = await createHost({ id: "a", listen: "tcp://127.0.0.1:*", directory });
+  mkdirSync(join(directory, "raft"));
+  for (const name of ["raft/notes.txt", "zab"]) writeFileSync(join(directory, name), "mine");
+  t.truthy((await host.register.offer("raft/g", ["a"])).mark);
 });
 
 const claimOn = (disk, born?: string) =>

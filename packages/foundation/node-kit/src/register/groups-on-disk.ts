@@ -8,8 +8,9 @@ export async function groupsOnDisk(disk: Disk, stored: Stored): Promise<Change[]
   const found: Change[] = [];
   const isKnown = (name: string): boolean => stored.knows(hashOf(name));
   const top = await disk.list("");
+  // A user may have put a file where a folder is expected.
   const list = async (folder: string): Promise<readonly string[]> =>
-    top.includes(folder) ? disk.list(folder) : [];
+    top.includes(folder.split("/")[0]!) ? disk.list(folder).catch(nothingIfFile) : [];
   for (const protocol of protocols) {
     const shared = `${protocol}-groups`;
     if ((await list(shared)).length > 0) found.push({ type: "unlisted", folder: shared });
@@ -17,7 +18,7 @@ export async function groupsOnDisk(disk: Disk, stored: Stored): Promise<Change[]
       const name = `${protocol}/${group}`;
       if (isKnown(name) || isKnown(`${shared}/${group}`)) continue;
       // A group of a shared journal has only its snapshots here.
-      const parts = await disk.list(name);
+      const parts = await list(name);
       if (parts.includes("destroyed")) found.push({ type: "released", name });
       else if (parts.includes("journal")) found.push({ type: "group", name });
     }
@@ -26,4 +27,9 @@ export async function groupsOnDisk(disk: Disk, stored: Stored): Promise<Change[]
     if (!file.includes("~") && !isKnown(`synod/${file}`))
       found.push({ type: "group", name: `synod/${file}` });
   return found;
+}
+
+function nothingIfFile(error: Error): readonly string[] {
+  if (error.name === "FileNotFoundError") return [];
+  throw error;
 }

@@ -95,6 +95,17 @@ for (const change of ["wipe", "move", "adopt"])
     t.deepEqual([await s.propose("b", "red"), await s.propose("c", "red")], ["blue", "blue"]);
   });
 
+test("a folder that was replaced while no agreement was open votes in the next one", async (t) => {
+  const s = await scene();
+  s.names = [];
+  await s.restart(all);
+  await s.wipe("c");
+  s.names = ["next"];
+  await s.restart(all);
+  s.stop("a");
+  t.is(await s.propose("b", "red"), "red");
+});
+
 test("with too few of its folders, an agreement waits until all are adopted, and keeps a value that one has", async (t) => {
   const s = await acceptedByTwo();
   await s.move("a");

@@ -66,14 +66,16 @@ export class Roll {
     return best && best.votes >= Math.max(prepare, accept) ? best.charter : undefined;
   }
 
+  isUnanimous(charter: string): boolean {
+    return this.#votersOf(charter).length === this.#acceptors.length;
+  }
+
   /** Whether only a folder that has returned may vouch for this charter. Its successor may have chosen a value under another. */
   isOutdated(charter: string): boolean {
     if (!charter.split(",").some((mark) => this.#isReplaced(Number(mark)))) return false;
     const vouches = (one: Standing): boolean =>
       one.isBound && one.charter === charter && !this.#isReplaced(one.mark);
-    return (
-      ![...this.#standings.values()].some(vouches) && this.#votersOf(charter).length < this.#acceptors.length
-    );
+    return ![...this.#standings.values()].some(vouches) && !this.isUnanimous(charter);
   }
 
   /** The acceptors that have answered with a folder that has no vote. `own` is the seat of this node. */

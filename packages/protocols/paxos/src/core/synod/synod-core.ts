@@ -47,6 +47,8 @@ export type SynodEffect = Effect<SynodMessage, SynodRecord, OwnEffect>;
 
 /** How many times the random part of the retry delay can double. */
 const doublingsMax = 4;
+/** After this many roll calls, an acceptor takes a charter under which only a quorum votes. */
+const patientAttempts = 4;
 
 /** One node that takes part in an agreement on one value. The node proposes and learns, and may be an acceptor. */
 export class SynodCore implements Core<SynodMessage, SynodRecord, OwnEffect> {
@@ -232,14 +234,19 @@ export class SynodCore implements Core<SynodMessage, SynodRecord, OwnEffect> {
 
   #review(now: number): void {
     const roll = this.#roll;
-    const charter = roll.viable ?? (roll.heard === this.#unopposed ? roll.founded : undefined);
-    if (charter === undefined) return;
-    if (this.#seeksCharter) {
+    const { viable } = roll;
+    const founded = roll.heard === this.#unopposed ? roll.founded : undefined;
+    // A record may list a lost folder. So the other acceptors get some time to answer, and to found a charter in which all vote.
+    const mayBind =
+      viable !== undefined && (roll.hasBegun || roll.isUnanimous(viable) || this.#attempts > patientAttempts);
+    const charter = mayBind ? viable : founded;
+    if (charter !== undefined && this.#seeksCharter) {
       this.#seat = { ...this.#seat, charter, isBound: true };
       this.#attempts = 0;
       const value = this.#standing;
       this.#persist(this.#options.acceptors.map((to) => this.#message(to, { $case: "standing", value })));
     }
+    if ((charter ?? viable) === undefined) return;
     if (this.#wanted !== undefined && this.#charter === "") this.#attempt(this.#wanted, now);
   }
 

@@ -46,6 +46,8 @@ function founding(s: ReplicationState, others: readonly NodeId[]): string | unde
 
 function peers(s: ReplicationState, why: string): string | undefined {
   const { silent = [], objecting = [] } = s.options.founding?.awaitedPeers?.() ?? {};
+  if (objecting.length > 0 && s.log.lastIndex > 0)
+    return `${why} Wait for the leader that ${names(objecting)} may have. If no other node has this group's data, stop ${s.id}, and call adoptFolder for its folder.`;
   if (objecting.length > 0)
     return `${names(objecting)} has this group already, so ${s.id} does not begin it again. Open the group there, and wait for its leader. If most of its folders are lost, use ${recover}.`;
   if (silent.length === 0) return undefined;
