@@ -34,3 +34,7 @@ import "./groups/founders.simulation.cases.ts";
 import "./groups/spreading.simulation.cases.ts";
 import "./folders/all-founders.simulation.cases.ts";
 import "./node/monitoring.simulation.cases.ts";
+import { operated } from "../simulation/raft-histories.suite.ts";
+import { testFolderWorlds } from "./support/folder-worlds.ts";
+
+testFolderWorlds(operated);

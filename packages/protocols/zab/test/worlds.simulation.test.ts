@@ -1,8 +1,10 @@
+import { testFolderWorlds } from "@coterie/raft/test/folder-worlds";
 import { type Suite, simulate } from "@coterie/simulation";
 import { depth } from "@coterie/test-support";
 import test from "ava";
 import { suite as contract } from "../simulation/zab-contract.suite.ts";
 import { suite as elections } from "../simulation/zab-elections.suite.ts";
+import { operated } from "../simulation/zab-histories.suite.ts";
 import { suite as order } from "../simulation/zab-order.suite.ts";
 // In the same process, because the start of a process takes longer than these tests.
 import "./interrupted.simulation.cases.ts";
@@ -22,3 +24,4 @@ function worlds<Node, Call>(suite: Suite<Node, Call>, count: number) {
 worlds(contract, 1);
 worlds(elections, 1);
 worlds(order, 2);
+testFolderWorlds(operated);

@@ -1,9 +1,8 @@
 // No state reaches a node from another history or from a witness, and a new history repeats no id.
 import { followLog, openFollowed } from "@coterie/log-engine";
-import { simulate, World } from "@coterie/simulation";
+import { World } from "@coterie/simulation";
 import { stateMachine } from "@coterie/state-machine";
 import test from "ava";
-import { suite as histories } from "../../simulation/raft-histories.suite.ts";
 import { beginFrom, createRaft, DivergedError, recoverQuorum } from "../../src/index.ts";
 import { smallJournal } from "../support/small-journal.ts";
 
@@ -291,9 +290,4 @@ test("a process that begins a destroyed group from a copy repeats neither its id
 
 test("a diverged member advises keeping its folder", (t) => {
   t.regex(new DivergedError("g", 1, ["a"]).message, /Keep its folder/);
-});
-
-test("a member that is destroyed while it reads its log from the journal ends without an error [slow]", async (t) => {
-  const report = await simulate({ ...histories, seed: 750_063 });
-  t.true(report.ok, report.story);
 });
