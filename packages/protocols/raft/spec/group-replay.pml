@@ -48,7 +48,8 @@ init {
        :: kind == 21 -> recover(arg[0], arg[1]); recoveredLog = entries
        :: kind == 22 -> dropCharter(arg[0], arg[1])
        :: kind == 23 -> dropLog(arg[0], arg[1])
-       :: kind == 24 -> when(SOME(DIVERGES, 0))  /* A node has stopped with an error. */
+       :: kind == 24 -> drawMark(arg[0])
+       :: kind == 25 -> when(SOME(DIVERGES, 0))  /* A node has stopped with an error. */
        fi
     od;
     skip

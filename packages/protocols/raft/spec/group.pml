@@ -240,6 +240,9 @@ inline newFolder(n, log, h, t) {
 /* The node starts on an empty folder, with these voters in its options. */
 inline wipe(n, ids) { when(true); newFolder(n, 0, 0, 0); first[n] = ids }
 
+/* A running folder may give up its mark at any time, as when it finds that it has lost entries. */
+inline drawMark(n) { when(true); mark[n]++; wasListed[n] = false; enter(n, term[n]); hold(n, last[n]) }
+
 /* The copy has any earlier log and term. */
 inline restore(n, log, h, t) { when(log <= entries && termOf[log] <= t); newFolder(n, log, h, t) }
 

@@ -13,7 +13,7 @@ import { Message } from "../src/gen/raft.ts";
 import { ids, Numbers, numberOf } from "./numbers.ts";
 
 /** The kinds of steps that only races or faults bring about. */
-export const rareKinds: readonly string[] = ["dropCharter", "dropLog", "fail"];
+export const rareKinds: readonly string[] = ["dropCharter", "dropLog", "drawMark", "fail"];
 
 /** The kinds of steps, in the order of group-replay.pml. */
 export const kinds: readonly string[] = [
@@ -45,12 +45,21 @@ interface Seen {
   readonly role: State["role"];
   readonly last: { readonly index: number; readonly term: number };
   readonly commit: number;
+  readonly mark: number;
   readonly isBound: boolean;
 }
 
 function look(s: State): Seen {
   const { term, vote, role, log, commit } = s;
-  return { term, vote, role, last: log.last, commit, isBound: groupIdOf(s) !== undefined };
+  return {
+    term,
+    vote,
+    role,
+    last: log.last,
+    commit,
+    mark: s.folder.mark,
+    isBound: groupIdOf(s) !== undefined,
+  };
 }
 
 const historyIn = (message: Received | undefined): number | undefined =>
@@ -162,6 +171,7 @@ export class Recorder {
     const { s, seen: was, input } = life;
     const { numbers } = this;
     const [from, message] = input;
+    if (s.folder.mark !== was.mark) this.#add(s, "drawMark");
     const hasVoted = s.vote !== null && (s.vote !== was.vote || s.term !== was.term);
     if (hasVoted && message?.body?.$case === "voteRequest") {
       const { lastLogIndex: index, lastLogTerm: term } = message.body.value;
