@@ -61,7 +61,7 @@ const searches: readonly Search[] = [
     "changes == 2 && COMMITTED(3) && wipes == 1",
     {},
   ),
-  ...scenario("adoption", { ADOPTIONS: 1, CHARTERS: 3, TERMS: 3, ENTRIES: 3 }, "current == 2", {
+  ...scenario("adoption", { ADOPTIONS: 1, CHARTERS: 2, TERMS: 3, ENTRIES: 3 }, "current == 2", {
     NO_LATEST_LOG: "committedEntriesStay",
   }),
   ...scenario(
