@@ -19,8 +19,8 @@ test("connect hosts: hosts with their own keys form a majority", async (t) => {
   }
   for (const id of ids) await copyFile(list, join(machine(id), "nodes.json"));
 
-  const members = ["n1", "n2"].map((id) => guide.run(`node ../member.mjs ${id} first`, machine(id)));
+  const members = ids.map((id) => guide.run(`node ../member.mjs ${id}`, machine(id)));
   await Promise.all(members.map((member) => member.prints("is ready")));
-  await stopsCleanly(t, members[0]!);
+  for (const stopped of [0, 2]) await stopsCleanly(t, members[stopped]!);
   await guide.run("node ../member.mjs n1", machine("n1")).prints("is ready");
 });

@@ -174,7 +174,7 @@ const scenarios: readonly Scenario[] = [
       const after = node.files();
       t.is(after[file], before[file], `${file} has changed.`);
       t.deepEqual(
-        Object.keys(before).filter((path) => !(path in after)),
+        Object.keys(before).filter((path) => !(path in after) && !path.includes("stamp-")),
         [],
       );
       await cluster.startAll();

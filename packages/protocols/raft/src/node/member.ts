@@ -29,6 +29,7 @@ import { ChangeReports } from "./change-reports.ts";
 import type { ConsensusOptions } from "./consensus-options.ts";
 import { coreOptionsOf, type Entered, type SharedParts } from "./core-options.ts";
 import { destroyerOf } from "./destroy-member.ts";
+import { FirstAnswers } from "./first-answers.ts";
 import { LeaderPlacement, type MemberPlacement, noPlacement, type PlacedMember } from "./leader-placement.ts";
 import { LeadershipTransfers } from "./leadership-transfers.ts";
 import { MemberContact } from "./member-contact.ts";
@@ -87,6 +88,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   readonly #health: MemberHealth;
   readonly #removal: RemovalNotice;
   readonly #contact: MemberContact;
+  readonly #firstAnswers: FirstAnswers;
   readonly #removeMetrics: (() => void) | undefined;
   readonly #destroy: () => Promise<void>;
   /** The nodes from before a recovery or from another history that the operator was warned of. */
@@ -162,6 +164,16 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       electionTimeoutMs,
       inspect: () => this.inspect(),
       stepAside: () => this.#stepAside(),
+    });
+    const lacksVote = (): boolean | undefined => {
+      const { leader, isUnconfirmed = false } = this.inspect();
+      return this.#end === undefined && (leader === null ? undefined : isUnconfirmed);
+    };
+    this.#firstAnswers = new FirstAnswers({
+      clock,
+      electionTimeoutMs,
+      timeoutMs: limits.timeoutMs,
+      lacksVote,
     });
     this.#electionsWarning = new ElectionsWarning(host, group);
     this.#changes = new ChangeReports(host, group, this.inspect().members.voters);
@@ -239,20 +251,20 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     return this.#removal.explain(error);
   };
 
+  #answer<Value>(call: () => Promise<Value>, wait: Wait | undefined): Promise<Value> {
+    return this.#firstAnswers.hold(rejecting(call).catch(this.#explain), wait);
+  }
+
   propose(command: Command, options?: ProposeOptions): Promise<Result> {
-    return rejecting(() => this.#log.propose(command, this.#calls.checked("propose", options))).catch(
-      this.#explain,
-    );
+    return this.#answer(() => this.#log.propose(command, this.#calls.checked("propose", options)), options);
   }
 
   read(query?: Query, options?: ReadOptions): Promise<Answer> {
-    return rejecting(() => this.#log.read(query as Query, this.#calls.checked("read", options))).catch(
-      this.#explain,
-    );
+    return this.#answer(() => this.#log.read(query as Query, this.#calls.checked("read", options)), options);
   }
 
   barrier(wait?: Wait): Promise<void> {
-    return rejecting(() => this.#log.barrier(this.#calls.checked("barrier", wait))).catch(this.#explain);
+    return this.#answer(() => this.#log.barrier(this.#calls.checked("barrier", wait)), wait);
   }
 
   /**

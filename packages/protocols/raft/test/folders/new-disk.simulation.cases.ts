@@ -103,6 +103,24 @@ test("a voter that lost its disk neither votes nor counts until the others have 
   t.is(await group.ask(world.node(last)!.read("acknowledged")), 1, "its vote counts again");
 });
 
+test("the first answer of an emptied voter shows that the next one may be emptied", async (t) => {
+  const { world } = new Group();
+  const calls = [
+    (member) => member.propose({ key: "k", value: 1 }),
+    (member) => member.read("k"),
+    (member) => member.barrier(),
+  ];
+  await world.call("n1", calls[0]);
+  for (const call of calls)
+    for (const id of world.ids) {
+      world.crash(id);
+      world.wipe(id);
+      world.start(id);
+      await world.call(id, call);
+      t.is(world.node(id).status().lostDiskSeenBy, undefined);
+    }
+});
+
 test("a leader refuses a change whose majority needs a voter that has lost its disk", async (t) => {
   const group = new Group();
   const id = await group.lead();
