@@ -172,11 +172,10 @@ export class FirstMembersError extends errors.FirstMembersError {
 }
 
 /**
- * An existing member started with an empty data folder. The member receives the log but does not vote, because it has
- * lost the record of its earlier votes and acknowledgements, which the other members rely on.
+ * A voter has started with an empty data folder. It has lost its earlier votes and acknowledgements, so it does not count until it
+ * has caught up. The leader then gives it the vote back.
  * - May have happened: not applicable
- * - What to do: Restore the member's data folder, or call `addVoter(id)` on any member to make the member a voter again.
- *   For a witness, call `remove(id)` and then `addWitness(id)` on the leader.
+ * - What to do: Keep the other voters running, and replace no other folder until `status().lostDiskSeenBy` is gone.
  */
 export class LostDiskError extends errors.LostDiskError {
   static override readonly shared?: unknown = /* @__PURE__ */ shareClass(

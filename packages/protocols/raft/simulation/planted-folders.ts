@@ -27,7 +27,7 @@ const marks: readonly PlantedBug[] = [
   bug(
     "copy-keeps-its-mark",
     "votes and counts with a restored folder, as if nothing were missing",
-    "core/folders/own-folder.ts",
+    "core/folders/folder-state.ts",
     {
       find: "if (found.restoredAt === restoredAt) return found;",
       replace: "if (found.restoredAt === restoredAt || !isAdopted) return found;",
@@ -46,7 +46,7 @@ const marks: readonly PlantedBug[] = [
   bug(
     "progress-outlives-a-folder",
     "counts what a former folder has acknowledged for the new one",
-    "core/folders/counting.ts",
+    "core/folders/renewal.ts",
     { find: "if (known !== undefined && s.progress.has(from)) resetProgress(s, from);", replace: "" },
     20,
     "raft-folders",
@@ -104,7 +104,7 @@ const beginnings: readonly PlantedBug[] = [
   bug(
     "copy-counts-as-adopted",
     "begins a history from copies that the operator has not adopted",
-    "core/folders/own-folder.ts",
+    "core/folders/folder-state.ts",
     { find: "isAdopted: hasEntries && isAdopted }", replace: "isAdopted: hasEntries }" },
     20,
     "raft-histories",

@@ -94,7 +94,7 @@ const bugs: readonly PlantedBug[] = [
   change(
     "copy-keeps-its-mark",
     "takes a copy for the folder that it was made from",
-    "folders/own-folder",
+    "folders/folder-state",
     "if (found.restoredAt === restoredAt) return found;",
     "return found;",
   ),

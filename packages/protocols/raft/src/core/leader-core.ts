@@ -36,12 +36,12 @@ import { quietTransferAt, transferToPreferred } from "./election/preferred-leade
 import { campaignEarly, earlyCampaignAt, notePromise, onSuspected, suspect } from "./election/suspicion.ts";
 import { recoveredIn } from "./fingerprint.ts";
 import { followAdoption, isAdoptedWith } from "./folders/adoption.ts";
-import { groupIdOf, hasRivalEntries, learnHistory, logIdOf } from "./folders/charter.ts";
-import { isUncounted, noteFolder } from "./folders/counting.ts";
-import { advanceFounding, isFromReplacedFolder, isObstructed } from "./folders/founding.ts";
+import { groupIdOf, hasRivalEntries, isObstructed, learnHistory, logIdOf } from "./folders/charter.ts";
+import { isUncounted } from "./folders/counting.ts";
+import { advanceFounding, isFromReplacedFolder } from "./folders/founding.ts";
 import { obstacleOf } from "./folders/obstacle.ts";
 import { givesWay, isUnlisted, noteListing, watchOwnVote } from "./folders/own-folder.ts";
-import { renewMarks } from "./folders/renewal.ts";
+import { noteFolder, renewMarks } from "./folders/renewal.ts";
 import { callRoll, onRollCall, report, rollCallAt } from "./folders/roll-call.ts";
 import { becomeFollower, checkQuorum, followLeader, forgetLeader, isUnresponsive } from "./leadership.ts";
 import type { MemberState } from "./member-state.ts";

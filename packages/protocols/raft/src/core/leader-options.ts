@@ -1,7 +1,6 @@
-import type { NodeId } from "@coterie/host";
+import type { Host, NodeId } from "@coterie/host";
 import type { LogErrors } from "@coterie/log-engine";
 import type { Links } from "@coterie/log-engine/internal";
-import type { Registration } from "@coterie/node-kit/internal";
 
 /** Options that a group may set. Durations are in milliseconds, sizes in bytes. */
 export interface TuningOptions {
@@ -161,3 +160,6 @@ export function checkHeartbeats(
       `electionTimeoutMs (${electionTimeoutMs}) must be at least twice heartbeatIntervalMs (${heartbeatIntervalMs}); ten times is usual.`,
     );
 }
+
+/** The group's entry in the host's register. */
+export type Registration = Awaited<ReturnType<NonNullable<Host["register"]>["enter"]>>;

@@ -3,10 +3,9 @@ import { type Entry, EntryKind, type Members, sizeOf } from "@coterie/log-engine
 import { anyFolder } from "@coterie/log-engine/internal";
 import { restartElectionTimer } from "./election/election-timeout.ts";
 import { transferToPreferred } from "./election/preferred-leader.ts";
-import { firstEntry } from "./folders/charter.ts";
+import { firstEntry, isObstructed } from "./folders/charter.ts";
 import { reachedByFolders } from "./folders/counting.ts";
-import { isObstructed } from "./folders/founding.ts";
-import { RollCalls } from "./folders/roll-call.ts";
+import { RollCalls } from "./folders/folder-state.ts";
 import { sendHeartbeats } from "./heartbeats.ts";
 import { beginQuietly, noteActivity } from "./quiescence.ts";
 import type { ReplicationState } from "./replication-state.ts";

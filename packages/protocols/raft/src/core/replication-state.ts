@@ -33,16 +33,17 @@ import {
 } from "../gen/leader.ts";
 import { groupIdIn } from "../legacy/birth.ts";
 import { withoutRecovery } from "./fingerprint.ts";
-import { isJustRecovered, openFolder, plainFolder } from "./folders/own-folder.ts";
-import { RollCalls } from "./folders/roll-call.ts";
+import { isJustRecovered, openFolder, plainFolder, RollCalls } from "./folders/folder-state.ts";
 import type { LeaderOptions } from "./leader-options.ts";
-import { noMembers } from "./membership/first-members.ts";
 import { Proposals } from "./proposals/pending-proposals.ts";
 import { Quiescence } from "./quiescence-state.ts";
 import { Freshness } from "./reads/freshness.ts";
 import { Reads } from "./reads/pending-reads.ts";
 import { CommitNotices } from "./replication/commit-notices.ts";
 import { Progress } from "./replication/progress.ts";
+
+/** The members as a node sees them while it waits to be added. */
+export const noMembers: Members = new Members(0, { voters: [], outgoing: [], learners: [] });
 
 /** Priorities that differ between this member and `leader`. */
 export interface OtherPriorities {

@@ -1,9 +1,9 @@
 // Derives the options of a member's core from the user's options, the host and the folder.
 import type { Opened } from "@coterie/log-engine";
 import { linksOf } from "@coterie/log-engine/internal";
-import type { Registration } from "@coterie/node-kit/internal";
 import type { openJournal } from "@coterie/storage";
 import type { ConsensusProtocol, MessageBody } from "../consensus-protocol.ts";
+import type { Registration } from "../core/leader-options.ts";
 import { defaultLeaderOptions } from "../core/leader-options.ts";
 import { type ConsensusOptions, given } from "./consensus-options.ts";
 import type { MemberPlacement } from "./leader-placement.ts";

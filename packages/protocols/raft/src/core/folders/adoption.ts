@@ -3,8 +3,8 @@ import { Configuration, EntryKind, votersExcept } from "@coterie/log-engine";
 import { type Charter, Standing } from "../../gen/leader.ts";
 import type { LeaderMessage, ReplicationState } from "../replication-state.ts";
 import { draftCharter, holdCharter, logIdOf, membersOf } from "./charter.ts";
+import type { Report } from "./folder-state.ts";
 import { changeFolder, isUnlisted } from "./own-folder.ts";
-import type { Report } from "./roll-call.ts";
 
 // Copies only follow, so a group whose folders are mostly copies waits. Once the operator has adopted the folders, the voter with
 // the latest log founds a new history on top of that log, with the steps of founding.ts. The last step appends the charter's

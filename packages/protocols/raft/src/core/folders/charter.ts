@@ -133,3 +133,8 @@ export function noteFirstEntry(s: ReplicationState, { kind, data }: Entry): void
   const groupId = logIdOf(s) ?? (isListed ? (FirstEntry.decode(data).groupId ?? earlierId) : undefined);
   learnHistory(s, { groupId });
 }
+
+/** Whether the host forbids a new history. */
+export function isObstructed(s: ReplicationState): boolean {
+  return s.log.lastIndex === 0 && s.options.founding?.hasObstacle?.() === true;
+}

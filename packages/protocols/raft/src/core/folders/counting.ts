@@ -1,7 +1,6 @@
 import type { NodeId } from "@coterie/host";
 import { type Folder, reachedByQuorum, type Tally, tally } from "@coterie/log-engine";
-import { resetProgress } from "../leadership.ts";
-import type { LeaderMessage, ReplicationState } from "../replication-state.ts";
+import type { ReplicationState } from "../replication-state.ts";
 
 // Quorums consist of folders. Each message names its sender's folder, and an answer counts only if the configuration lists that
 // folder. All that a member knows about another one is about the folder that it has heard last.
@@ -9,20 +8,6 @@ import type { LeaderMessage, ReplicationState } from "../replication-state.ts";
 /** Undefined for a node that was not heard. */
 export function folderOf(s: ReplicationState, id: NodeId): Folder | undefined {
   return id === s.id ? s.folder : s.heard.get(id);
-}
-
-/** Called for each message of this group. Forgets the votes and acknowledgements of the sender's other folder. */
-export function noteFolder(
-  s: ReplicationState,
-  from: NodeId,
-  { mark, isOriginal = false }: LeaderMessage<unknown>,
-): void {
-  const known = s.heard.get(from);
-  if (mark === undefined || (known?.mark === mark && known.isOriginal === isOriginal)) return;
-  if (known === undefined && s.role !== "leader" && !s.members.all.includes(from)) return;
-  s.heard.set(from, { mark, isOriginal });
-  s.votes.delete(from);
-  if (known !== undefined && s.progress.has(from)) resetProgress(s, from);
 }
 
 /** Whether a voter has answered from a folder that does not have its vote. */
@@ -50,4 +35,12 @@ export function countVotes(s: ReplicationState): Tally {
 /** Whether this member has voted in this term for the folder whose request it is handling. */
 export function hasVotedFor(s: ReplicationState, candidate: NodeId): boolean {
   return s.vote === candidate && s.voteMark === s.askerMark;
+}
+
+/** Whether a voter has answered from a folder whose mark the configuration lacks. */
+export function awaitsRenewal(s: ReplicationState, id: NodeId): boolean {
+  const mark = folderOf(s, id)?.mark;
+  return (
+    s.options.marksFolder && mark !== undefined && mark !== s.members.markOf(id) && s.members.isVoter(id)
+  );
 }

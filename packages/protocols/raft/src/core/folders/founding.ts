@@ -5,7 +5,7 @@ import { campaignSoon } from "../election/election-timeout.ts";
 import { hasOtherFirstMembers, isOnlyVoter } from "../membership/first-members.ts";
 import type { LeaderMessage, ReplicationState } from "../replication-state.ts";
 import { completeAdoption, draftAdoption, ownAdoption, skipTerms } from "./adoption.ts";
-import { draftCharter, firstMembers, holdCharter, promisedCharter } from "./charter.ts";
+import { draftCharter, firstMembers, holdCharter, isObstructed, promisedCharter } from "./charter.ts";
 import { changeFolder, isUnlisted } from "./own-folder.ts";
 import { isAbandoned, promise } from "./roll-call.ts";
 
@@ -63,11 +63,6 @@ function beginWithMajority(s: ReplicationState, hasNewMark: boolean): void {
   if (charter !== undefined) holdCharter(s, { charter, isPromised: true, isOpen: true });
   else if ((s.term === 0 || hasNewMark) && !s.folder.isCopy && s.options.founding?.isListed !== false)
     changeFolder(s, { isOriginal: true });
-}
-
-/** Whether the host forbids a new history. */
-export function isObstructed(s: ReplicationState): boolean {
-  return s.log.lastIndex === 0 && s.options.founding?.hasObstacle?.() === true;
 }
 
 /** A folder that returns after another has run in its place has an outdated record: its successor may have begun this group. */

@@ -1,54 +1,13 @@
-import type { NodeId, Random } from "@coterie/host";
-import { Configuration, type RecoveredLog, votersExcept } from "@coterie/log-engine";
-import type { HardState, Heartbeat, Introduction, StoredFolder } from "../../gen/leader.ts";
-import { folderOfBirth } from "../../legacy/birth.ts";
-import { recoveredIn } from "../fingerprint.ts";
-import type { LeaderOptions } from "../leader-options.ts";
+import type { NodeId } from "@coterie/host";
+import { votersExcept } from "@coterie/log-engine";
+import type { Heartbeat, Introduction, StoredFolder } from "../../gen/leader.ts";
 import { isOnlyVoter } from "../membership/first-members.ts";
 import type { ReplicationState } from "../replication-state.ts";
+import { drawMark } from "./folder-state.ts";
 
 // A voter is a folder. The other members rely on the votes and entries that it has stored. So a folder that may lack some of
 // them draws a new mark. No configuration lists that mark, and the folder counts in no quorum until a leader lists it
 // (renewal.ts).
-
-/** The folder of a core without marks. */
-export const plainFolder: StoredFolder = {
-  mark: 0,
-  isOriginal: true,
-  restoredAt: 0,
-  isCopy: false,
-  isAdopted: false,
-};
-
-/** An integer from 1 to 2^52. */
-export function drawMark(random: Random): number {
-  return 1 + random.uint32() + 2 ** 32 * random.between(0, 2 ** 20 - 1);
-}
-
-/** The folder at this start: the stored one, or one with a new mark. */
-export function openFolder(
-  { epoch, restoredAt = 0, isAdopted = false, founding }: LeaderOptions,
-  random: Random,
-  recovered: RecoveredLog,
-  stored: HardState,
-): StoredFolder {
-  // A member that is destroyed and created again by one process gets the same `random`, but it needs another mark.
-  const drawn = drawMark(random.fork(`mark/${epoch}/${restoredAt}`));
-  const fresh = { mark: drawn, isOriginal: false, restoredAt, isCopy: false, isAdopted: false };
-  const hasEntries = recovered.log.lastIndex > 0;
-  if (recovered.state === null && !hasEntries) return { ...fresh, mark: founding?.mark ?? drawn };
-  const found = stored.folder ?? folderOfBirth(stored, fresh);
-  const isRecovered = stored.folder ? stored.folder.isRecovered : isJustRecovered(recovered, stored.term);
-  if (isRecovered) return { ...found, restoredAt, isRecovered: undefined };
-  if (found.restoredAt === restoredAt) return found;
-  return { ...fresh, isCopy: hasEntries || !isAdopted, isAdopted: hasEntries && isAdopted };
-}
-
-/** Whether `recoverQuorum` has chosen this folder, which has held no election since. */
-export function isJustRecovered({ configurations }: RecoveredLog, term: number): boolean {
-  const last = configurations.at(-1);
-  return last?.term === term && recoveredIn(Configuration.decode(last.data).firstMembers) === term;
-}
 
 export function changeFolder(s: ReplicationState, change: Partial<StoredFolder>): void {
   s.folder = { ...s.folder, ...change };

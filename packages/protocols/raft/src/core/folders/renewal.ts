@@ -1,18 +1,25 @@
 import type { NodeId } from "@coterie/host";
 import { anyFolder } from "@coterie/log-engine/internal";
+import { resetProgress } from "../leadership.ts";
 import { appendConfiguration, areEnough } from "../membership/membership-changes.ts";
-import type { ReplicationState } from "../replication-state.ts";
-import { folderOf, reachedByFolders } from "./counting.ts";
+import type { LeaderMessage, ReplicationState } from "../replication-state.ts";
+import { awaitsRenewal, folderOf, reachedByFolders } from "./counting.ts";
 
 // The leader gives a voter's new folder the vote of its id. That removes one voter and adds another, so it takes a joint
 // configuration. The same change lists the original folders of a configuration without marks.
 
-/** Whether a voter has answered from a folder whose mark the configuration lacks. */
-export function awaitsRenewal(s: ReplicationState, id: NodeId): boolean {
-  const mark = folderOf(s, id)?.mark;
-  return (
-    s.options.marksFolder && mark !== undefined && mark !== s.members.markOf(id) && s.members.isVoter(id)
-  );
+/** Called for each message of this group. Forgets the votes and acknowledgements of the sender's other folder. */
+export function noteFolder(
+  s: ReplicationState,
+  from: NodeId,
+  { mark, isOriginal = false }: LeaderMessage<unknown>,
+): void {
+  const known = s.heard.get(from);
+  if (mark === undefined || (known?.mark === mark && known.isOriginal === isOriginal)) return;
+  if (known === undefined && s.role !== "leader" && !s.members.all.includes(from)) return;
+  s.heard.set(from, { mark, isOriginal });
+  s.votes.delete(from);
+  if (known !== undefined && s.progress.has(from)) resetProgress(s, from);
 }
 
 /** Called at each drain of a leader. */

@@ -9,26 +9,10 @@ import { isUnlisted } from "./own-folder.ts";
 // A voter that has no leader and may not campaign asks the other voters about their folders. Their reports begin a history
 // (founding.ts), or explain the wait (obstacle.ts). A roll call also passes on the charter that its sender has promised.
 
-/** A voter's answer to this folder. */
-export interface Report extends RollCall {
-  readonly mark: number;
-  readonly term: number;
-  readonly groupId: number | undefined;
-}
-
 /** The pause between two roll calls doubles up to this many election timeouts. A voter that starts later asks by itself. */
 const pauseTimeoutsMax = 2;
 /** The operator is told of the wait after this many roll calls, which take about seven election timeouts. */
 const callsBeforeNotice = 8;
-
-/** What a member has found out since it last had a leader. */
-export class RollCalls {
-  readonly reports: Map<NodeId, Report> = new Map();
-  askAt = 0;
-  count = 0;
-  /** The current round of questions to the host's peers. */
-  peers: "unasked" | "asked" | "agreed" = "unasked";
-}
 
 export function standingOf(s: ReplicationState): Standing {
   if (s.leader !== null) return Standing.IN_USE;

@@ -1,15 +1,12 @@
 import type { NodeId } from "@coterie/host";
-import { Members } from "@coterie/log-engine";
 import { foundersIn } from "../fingerprint.ts";
 import { holdCharter } from "../folders/charter.ts";
 import type { LeaderMessage, ReplicationState } from "../replication-state.ts";
+import { noMembers } from "../replication-state.ts";
 
 // Members that were started with different lists of first members would count different votes, and two members could lead the
 // same term. So candidates send their list when they request votes, and a leader sends its list when it begins to replicate to
 // a follower. Configurations carry the list to members that join later.
-
-/** The members as a node sees them while it waits to be added. */
-export const noMembers: Members = new Members(0, { voters: [], outgoing: [], learners: [] });
 
 /** Whether another member's list of first members differs from this member's list. */
 export function hasOtherFirstMembers(s: ReplicationState, there: string | undefined): there is string {

@@ -10,7 +10,7 @@ import {
 import { anyFolder, groupsFolder, inStoredGroup, type StoredGroup } from "@coterie/log-engine/internal";
 import { type Disk, openJournal } from "@coterie/storage";
 import { withoutRecovery, withRecovery } from "../../core/fingerprint.ts";
-import { plainFolder } from "../../core/folders/own-folder.ts";
+import { plainFolder } from "../../core/folders/folder-state.ts";
 import { storedVoteIn } from "../../core/replication-state.ts";
 import { HardState } from "../../gen/leader.ts";
 import { folderOfBirth, groupIdIn } from "../../legacy/birth.ts";

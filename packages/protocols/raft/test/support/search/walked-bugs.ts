@@ -12,8 +12,6 @@ const rows = {
       "reached(voter)",
     ],
     ["vote-goes-to-the-id", " && s.voteMark === s.askerMark", ""],
-    ["vote-outlasts-its-folder", "  s.votes.delete(from);\n", ""],
-    ["progress-outlasts-its-folder", "if (known !== undefined && s.progress.has(from))", "if (false)"],
   ],
   [`${core}leader-core.ts`]: [
     ["answer-reaches-another-folder", "(toMark !== undefined && toMark !== s.folder.mark)", "false"],
@@ -32,6 +30,9 @@ const rows = {
 
   // Rule 2: another folder has another mark, which a joint change lists.
   [`${core}folders/own-folder.ts`]: [
+    ["ready-before-the-commit", " || members.index > commit) return;", ") return;"],
+  ],
+  [`${core}folders/folder-state.ts`]: [
     [
       "copy-keeps-its-mark",
       "if (found.restoredAt === restoredAt) return found;",
@@ -42,13 +43,14 @@ const rows = {
       "return { ...fresh, isCopy: hasEntries",
       "return { ...fresh, isOriginal: found.isOriginal, isCopy: hasEntries",
     ],
-    ["ready-before-the-commit", " || members.index > commit) return;", ") return;"],
     ["copy-is-adopted", "isAdopted: hasEntries && isAdopted", "isAdopted: hasEntries"],
   ],
   [`${core}member-state.ts`]: [
     ["mark-is-not-stored", "if (hasNewMark || stored?.isRecovered)", "if (stored === undefined)"],
   ],
   [`${core}folders/renewal.ts`]: [
+    ["vote-outlasts-its-folder", "  s.votes.delete(from);\n", ""],
+    ["progress-outlasts-its-folder", "if (known !== undefined && s.progress.has(from))", "if (false)"],
     ["renewal-in-one-entry", "    outgoing,\n    outgoingCommitQuorum,\n", ""],
     ["renewal-without-the-old-quorum", "    outgoingCommitQuorum,\n", ""],
     ["renewal-before-the-catch-up", "match >= Math.max(s.members.index, since.commit) && ", ""],
