@@ -98,7 +98,7 @@ const beginnings: readonly PlantedBug[] = [
     "continues the adopted log of the lowest id instead of the latest one",
     "core/folders/adoption.ts",
     { find: "lead > 0 || (lead === 0 && id < s.id) ?", replace: "id < s.id ?" },
-    20,
+    40,
     "raft-histories",
   ),
   bug(

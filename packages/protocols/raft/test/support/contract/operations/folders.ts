@@ -5,18 +5,20 @@
 // - Only members of the latest adopted log are adopted. A folder with other voters could begin a history of its own.
 // - With `needsAllFounders: false`, a new folder gets `voters` only if it cannot begin the group with another one.
 import type { NodeId, Random } from "@coterie/host";
-import { pick, type World } from "@coterie/simulation";
+import { pick } from "@coterie/simulation";
 import { lasts } from "./disturbances.ts";
-import { compareLogs, Era, type Folder, type Founding, type Group, hasEntries, isWitness } from "./group.ts";
+import {
+  type Copy,
+  compareLogs,
+  Era,
+  type Folder,
+  type Founding,
+  type Group,
+  hasEntries,
+  isWitness,
+} from "./group.ts";
 import { KnownRows } from "./rows.ts";
 import type { Site } from "./site.ts";
-
-/** A backup of a host's folder. */
-export interface Copy {
-  readonly id: NodeId;
-  readonly disk: ReturnType<World<unknown>["backUp"]>;
-  readonly folders: ReadonlyMap<Group, Folder>;
-}
 
 /** Copies a folder as it is, like a snapshot of a volume. */
 export function backUp({ world, groups }: Site, id: NodeId): Copy {

@@ -1,12 +1,12 @@
 // The judge of one group. It knows which folders the operator has replaced, and derives from that what the group must do.
-import type { NodeId } from "@coterie/host";
+import type { Host, NodeId } from "@coterie/host";
 import type { FirstMembers, LeaderInspection, Member, Members } from "@coterie/log-engine";
-import type { Invariant, Stage } from "@coterie/simulation";
+import type { Invariant, Stage, World } from "@coterie/simulation";
+import type { ConsensusGroupsHandle } from "../../../../src/node/consensus-groups.ts";
 import { leaderInvariants } from "../invariants.ts";
 import { lists, mayCommit, mayElect } from "../quorums.ts";
 import type { Inspectable } from "../watch.ts";
 import { KnownRows } from "./rows.ts";
-import type { OperatedNode } from "./site.ts";
 
 /** The options with which the founders open the group, at every start. */
 export interface Founding extends FirstMembers {
@@ -22,6 +22,19 @@ export interface Content extends Pick<LeaderInspection, "members" | "stableIndex
   readonly hasHadOthers: boolean;
 }
 
+export interface Running {
+  readonly host: Host;
+  /** With the setting `sharesHost`. */
+  readonly groups: ConsensusGroupsHandle | undefined;
+}
+
+/** A backup of a host's folder. */
+export interface Copy {
+  readonly id: NodeId;
+  readonly disk: ReturnType<World<unknown>["backUp"]>;
+  readonly folders: ReadonlyMap<Group, Folder>;
+}
+
 /** One node's data of one group. Emptying, restoring or adopting it replaces this object. */
 export interface Folder {
   options: Founding;
@@ -33,7 +46,7 @@ export interface Folder {
   /** Set while the program does not open the group on this node. */
   isClosed?: boolean;
   /** Runs before the member is opened, until it has succeeded once. */
-  prepare?: ((node: OperatedNode) => Promise<unknown>) | undefined;
+  prepare?: ((node: Running) => Promise<unknown>) | undefined;
   /** For a stray or abandoned node: the rows that its answers must fit. */
   apart?: KnownRows;
   /** Whether its member has stopped with an error that tells the operator to empty it. */
@@ -77,7 +90,7 @@ export class Group {
   era: Era = new Era();
   /** Whether a founders' record may begin the group. Otherwise all voters must. */
   readonly #mayHaveRecord: boolean;
-  readonly #stage: Stage<OperatedNode>;
+  readonly #stage: Stage<Running>;
   readonly #invariants: readonly Invariant<Inspectable>[];
   readonly #histories: Set<string> = new Set();
   /** Which charters the nodes have stored. */
@@ -91,7 +104,7 @@ export class Group {
   #eras = 0;
   #seen = { folder: {}, history: "" };
 
-  constructor(stage: Stage<OperatedNode>, name: string, founding: Founding, mayHaveRecord: boolean) {
+  constructor(stage: Stage<Running>, name: string, founding: Founding, mayHaveRecord: boolean) {
     this.#stage = stage;
     this.name = name;
     this.founding = founding;
@@ -226,7 +239,14 @@ export class Group {
       const isFilled = folders.some(
         ([, one]) => hasEntries(one) && this.isForeign(one.origin) && !heirs.includes(one),
       );
-      return mustBegin && lost.length === 0 && !isFilled;
+      // Such a message also tells a founder that it is not the original.
+      const isWarned =
+        heirs.length === 0 &&
+        folders.some(
+          ([, { options, identity }]) =>
+            options.needsAllFounders === false && options.voters.length > 0 && identity?.isOriginal === false,
+        );
+      return mustBegin && lost.length === 0 && !isFilled && !(isWarned && this.#eras > 0);
     }
     const later = folders.flatMap(([, { content }]) =>
       content?.history === history && content!.members.index > members.index ? content!.members : [],

@@ -5,8 +5,7 @@ import type { Disk } from "@coterie/storage";
 import type { ConsensusGroupsHandle, ConsensusGroupsOptions } from "../../../../src/node/consensus-groups.ts";
 import type { ConsensusOptions } from "../../../../src/node/consensus-options.ts";
 import type { QuorumRecovery } from "../../../../src/node/recovery/recover-quorum.ts";
-import type { Copy } from "./folders.ts";
-import { type Folder, type Founding, Group, isWitness } from "./group.ts";
+import { type Copy, type Folder, type Founding, Group, isWitness, type Running } from "./group.ts";
 import { rowsMachine, type Written } from "./rows.ts";
 
 export type RowsMember = ConsensusHandle<number, Written, null, readonly number[]>;
@@ -25,10 +24,7 @@ export interface Operated {
 }
 
 /** A running node. */
-export interface OperatedNode {
-  readonly host: Host;
-  /** With the setting `sharesHost`. */
-  readonly groups: ConsensusGroupsHandle | undefined;
+export interface OperatedNode extends Running {
   /** The open members. One that is being destroyed still has its former folder. */
   readonly members: Map<Group, { readonly member: RowsMember; readonly folder: Folder }>;
   /** The groups that are being opened or destroyed. */
