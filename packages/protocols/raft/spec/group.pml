@@ -223,14 +223,15 @@ inline emptyLog(n) {
 
 inline holdCharter(n, c, promised, opened) {
   if :: last[n] == 0 && !(c == charter[n] && opened) -> enter(n, term[n]) :: else fi;
-  isOpen[n] = opened; isPromised[n] = promised; charter[n] = c; agreed[n] = 0; askedLast[n] = false;
+  isOpen[n] = opened; isPromised[n] = promised; charter[n] = c; askedLast[n] = false;
+  if :: c != 0 -> agreed[n] = 0 :: else fi;
   promisers[c] = (promisers[c] | isPromised[n] << n) & founders[c]
 }
 
 /* Once no folder has the group any more, nothing tells a start from the first one. */
 inline newFolder(n, log, h, t) {
   if :: log == 0 -> emptyLog(n) :: else fi;
-  holdCharter(n, 0, false, false);
+  holdCharter(n, 0, false, false); agreed[n] = 0;
   mark[n] = mark[n] + (!NO_NEW_MARK || mark[n] == 0);
   term[n] = t; history[n] = h; hasVoted[n] = false; wasListed[n] = false; isBound[n] = false; isAdopted[n] = false;
   enter(n, t); hold(n, log);
