@@ -58,7 +58,7 @@ export function* episodes(walk, draws, { nodes, records }, kinds) {
   function* lose(id, isCut = undefined) {
     const { isFounder, isWitness, isHasty } = walk.views().find((view) => view.id === id).start;
     const asBefore = isFounder ? (isHasty ? "(hasty|joiner)" : "founder") : isWitness ? "witness" : "joiner";
-    const role = draws.pick([asBefore, asBefore, asBefore, asBefore, "(founder|joiner|hasty)"]);
+    const role = draws.pick([asBefore, asBefore, asBefore, asBefore, "(founder|joiner|hasty|witness)"]);
     const ways = [...(has("empty") ? [`empty ${role}`] : []), ...(has("restore") ? ["restore"] : [])];
     if (ways.length > 0) yield* play(id, draws.pick(ways), isCut);
   }

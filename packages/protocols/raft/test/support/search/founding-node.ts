@@ -16,15 +16,14 @@ export class FoundingNode extends CheckedNode {
   /** The charter at the last check, and whether the current step has brought a leader's message. */
   held = undefined;
   isLed = false;
+  /** Checked at the next message, because a walk cannot report an error of its first state. */
+  hasBegunOpen = false;
 
   restart() {
     super.restart();
     Object.assign(this, { calls: [], agreedAfter: undefined, held: this.core.s.charter });
     const { held } = this;
-    demand(
-      !held?.isOpen || this.log().length > 0 || this.mayBeOpen(held),
-      "a new folder has an open charter",
-    );
+    this.hasBegunOpen = held?.isOpen === true && this.log().length === 0 && !this.mayBeOpen(held);
   }
 
   /** Whether a process may begin with this open charter. */
@@ -36,6 +35,7 @@ export class FoundingNode extends CheckedNode {
 
   receive(from, message) {
     const { $case, value } = message.body ?? {};
+    demand(!this.hasBegunOpen, "a new folder has an open charter");
     if ($case === "rollCall") this.calls.push({ from, ...message, ...value });
     this.isLed = $case === undefined || $case === "heartbeat" || $case === "appendRequest";
     super.receive(from, message);

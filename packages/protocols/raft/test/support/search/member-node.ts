@@ -211,6 +211,11 @@ export class MemberNode extends SearchedNode {
 
   install(from, { snapshot, origin }) {
     if (!this.core.acceptsSnapshot(origin)) return;
+    const isWitness = this.core.s.options.isWitness;
+    demand(
+      origin.hasState !== isWitness,
+      "a member accepts a snapshot that was made for another kind of member",
+    );
     if (snapshot.meta.index > (this.snapshot?.meta.index ?? 0)) this.snapshot = snapshot;
     this.core.install(from, snapshot.meta, this.now, origin);
   }

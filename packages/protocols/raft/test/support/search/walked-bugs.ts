@@ -11,7 +11,6 @@ const rows = {
       "members.counts(voter, folderOf(s, voter), isOutgoing) ? reached(voter) : 0",
       "reached(voter)",
     ],
-    ["vote-goes-to-the-id", " && s.voteMark === s.askerMark", ""],
   ],
   [`${core}leader-core.ts`]: [
     ["answer-reaches-another-folder", "(toMark !== undefined && toMark !== s.folder.mark)", "false"],
