@@ -1,6 +1,7 @@
 // At the end of a walk, the faults end. If a quorum of listed folders is left, the group must recover by itself. Otherwise it must
 // take the way out that it names: the adoption of all folders.
 import { surroundingsOf } from "./histories.ts";
+import { startsWith } from "./names.ts";
 import { checkMembers, pastOf } from "./properties.ts";
 import { lists, mayCommit, mayElect, quorumsOf } from "./quorums.ts";
 
@@ -20,17 +21,19 @@ export function checkCalm(scene, setup, reach) {
       (view) => view.disk.log.length > 0 && !view.isWitness && view.voters.includes(view.id),
     );
     // An adoption needs a voter that has the entries. It cannot use folders of another history, or with other voters.
-    for (const { id, history, isWitness, voters } of views())
-      if (kept !== undefined && history === kept.history && voters === kept.voters && voters.includes(id))
-        replace(id, "adopt");
+    // A witness that is ahead of the other folders would stop.
+    const fits = ({ id, history, voters, isWitness, log }) =>
+      history === kept.history &&
+      voters === kept.voters &&
+      voters.includes(id) &&
+      (!isWitness || startsWith(kept.log, log));
+    for (const { id, isWitness } of views())
+      if (kept !== undefined && fits(scene.view(id))) replace(id, "adopt");
       else if (kept === undefined && setup.first.voters.includes(id)) replace(id, "empty founder");
       else replace(id, isWitness ? "empty witness" : "empty joiner");
   }
   for (let round = 0; round < roundsMax && !isWhole(views()); round++) {
     playRound(scene, ids, round);
-    // A witness that is ahead of the adopted logs stops, and must be emptied.
-    for (const { id, stop, isWitness } of views())
-      if (stop && isWitness && !mustRecover) replace(id, "empty witness");
     checkMembers(views(), { first: views().map((view) => ({ ...view, committed: [], former: [] })), reach });
   }
   if (!isWhole(views())) {
