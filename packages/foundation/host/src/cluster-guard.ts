@@ -95,7 +95,7 @@ export class ClusterGuard implements Greeting {
 
   #introduction(): string {
     const { cluster, epoch, start } = this.#parts;
-    const lineage = { ...this.#identity, voters: undefined };
+    const lineage = { ...this.#identity, voters: undefined, isAdopting: undefined };
     return JSON.stringify({ cluster, epoch, start, lineage } satisfies Introduction);
   }
 
@@ -161,7 +161,13 @@ export class ClusterGuard implements Greeting {
     if (electors.length < 2) return;
     for (const id of electors)
       if (id !== this.#parts.id && this.#voters.size < rememberedMax) this.#voters.add(id);
-    this.#learn({ ...this.#identity, undecided: undefined, copied: false, voters: [...this.#voters].sort() });
+    this.#learn({
+      ...this.#identity,
+      undecided: undefined,
+      copied: false,
+      isAdopting: undefined,
+      voters: [...this.#voters].sort(),
+    });
     this.#settle();
   }
 

@@ -24,6 +24,8 @@ export interface ClusterIdentity {
   readonly copied: boolean;
   /** How often the cluster was recovered from one survivor. Used only to explain a refusal. */
   readonly recoveries?: number;
+  /** Set from an adoption until the folder has decided something with others. It is not sent to peers. */
+  readonly isAdopting?: true | undefined;
   /** The other voters of this node's groups. They are not sent to peers. */
   readonly voters?: readonly NodeId[] | undefined;
 }
@@ -55,7 +57,7 @@ export function newIdentity(id: NodeId, random: string): ClusterIdentity {
 }
 
 /** The identity of a copy of the folder. */
-export function identityOfCopy(identity: ClusterIdentity): ClusterIdentity {
+export function identityOfCopy({ isAdopting: _, ...identity }: ClusterIdentity): ClusterIdentity {
   return { ...identity, founders: hashed(identity.founders), copied: true };
 }
 
@@ -70,7 +72,13 @@ export function identityOfAdoption(
   const { founders } = identity;
   const undecided = isUndecided(identity) || undefined;
   const branch = limited(hashed([...founders, ...hashed(founders)], newName));
-  return { ...identity, founders: branch, settled: !undecided, undecided, copied: false };
+  return { ...identity, founders: branch, settled: !undecided, undecided, copied: false, isAdopting: true };
+}
+
+/** The identity after an adoption that repeats an unfinished one. Other folders may have missed the first. */
+export function identityOfRepeatedAdoption(identity: ClusterIdentity): ClusterIdentity {
+  const next = identityOfAdoption(identity);
+  return { ...next, founders: limited([...identity.founders, ...next.founders]) };
 }
 
 /** The identity of the only survivor of a cluster. `random` makes it differ from that of any other survivor or copy. */

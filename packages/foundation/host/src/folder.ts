@@ -6,6 +6,7 @@ import {
   identityOfAdoption,
   identityOfCopy,
   identityOfRecovery,
+  identityOfRepeatedAdoption,
   newIdentity,
 } from "./cluster-identity.ts";
 import { demandKnownFormat } from "./data-format.ts";
@@ -185,7 +186,7 @@ export async function adoptFolder(
   const { epoch, cluster: former } = found;
   const { cluster = former, id = found.id } = names;
   // A stored record may have no marks. All folders of one cluster must get the same mark.
-  const known = found.lineage ?? {
+  const known: ClusterIdentity = found.lineage ?? {
     mark: `${id}/unknown`,
     founders: [`${former}/unknown`],
     settled: true,
@@ -193,8 +194,12 @@ export async function adoptFolder(
   };
   // A script that adopts all folders may have failed halfway, and run again.
   const newName = cluster === former ? undefined : cluster;
-  const lineage = found.adopted && newName === undefined ? known : identityOfAdoption(known, newName);
-  const stamp = await nextStamp(disk, found.stamp, birthsIn(directory));
+  const birthOf = birthsIn(directory);
+  const stamp = await nextStamp(disk, found.stamp, birthOf);
+  let lineage = identityOfAdoption(known, newName);
+  if (newName === undefined && found.adopted) lineage = known;
+  else if (newName === undefined && known.isAdopting && !(await isCopied(disk, found, birthOf)))
+    lineage = identityOfRepeatedAdoption(known);
   await using marker = await disk.open(adoptedPath, { create: true });
   await marker.sync();
   await file.replace({ cluster, id, epoch, lineage, stamp, adopted: true });

@@ -16,6 +16,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { fileDisk, memoryDisk, openMirroredFile } from "@coterie/storage";
 import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
+import { isSameCluster } from "../src/cluster-identity.ts";
 import { claim } from "../src/folder.ts";
 import { adoptFolder, createHost } from "../src/index.ts";
 import { closeStamp } from "../src/stamp.ts";
@@ -71,6 +72,24 @@ onFiles("an adoption lasts across restarts, until the folder is copied", async (
   copy(node, late);
   t.deepEqual([await start(early), await start(late), await start(late)], ["copy", "copy", "same"]);
 });
+
+onFiles(
+  "a folder that an adoption has missed belongs to the others once all are adopted again",
+  async (t) => {
+    const [node, missed, later] = foldersOf(t);
+    const lineageOf = async (folder) =>
+      (await openMirroredFile(fileDisk(folder), "host/identity", () => {})).value.lineage;
+    await start(node);
+    copy(node, missed);
+    await adoptFolder(node);
+    for (const folder of [node, missed]) await start(folder);
+    copy(node, later);
+    const first = await lineageOf(node);
+    for (const folder of [node, missed, later]) await adoptFolder(folder);
+    t.true(isSameCluster(await lineageOf(node), await lineageOf(missed)));
+    t.false(isSameCluster(first, await lineageOf(later)), "an adopted copy still leaves its original");
+  },
+);
 
 /** Leaves the folder as Coterie 1.x would. */
 async function asOfFirstRelease(directory: string, more = {}): Promise<void> {

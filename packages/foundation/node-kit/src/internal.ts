@@ -8,6 +8,7 @@ export { checkMiddleware } from "./handlers/middleware.ts";
 export type { Reloader, RunningSchedule } from "./handlers/reloader.ts";
 export { decorated } from "./host/decorated.ts";
 export { type DataFormat, formatOf, readFormatMarker } from "./host/folder-format.ts";
+export type { GroupRegister } from "./host/group-register.ts";
 export * from "./monitoring/host-metrics.ts";
 export * from "./monitoring/metrics-text.ts";
 export { LastAnswers } from "./network/dns-fallback.ts";

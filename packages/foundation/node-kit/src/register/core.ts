@@ -125,8 +125,12 @@ export class RegisterCore {
   askPeers(entry: Entry, voters: readonly NodeId[], done: () => void): void {
     const need = this.#recorder.hold([...voters], true);
     this.stopAsking(entry);
-    const asked = new Set([this.#parts.id, ...voters]);
+    const unasked = [this.#parts.id, ...voters];
+    let asked = new Set(unasked);
     const check = (): void => {
+      // The group may have moved from the last objector to a peer that had consented. So only a pass without objections counts.
+      if (inquiry.wasRefused && inquiry.awaited.size === 0)
+        [asked, inquiry.wasRefused] = [new Set(unasked), false];
       // The program may have connected further peers in the meantime.
       for (const peer of this.#parts.peers()) {
         if (!asked.has(peer)) this.#objections.add(inquiry, peer);
@@ -139,7 +143,7 @@ export class RegisterCore {
         done();
       });
     };
-    const inquiry: Inquiry = { name: entry.name, awaited: new Map(), consented: check };
+    const inquiry: Inquiry = { name: entry.name, awaited: new Map(), wasRefused: false, consented: check };
     entry.asking = { inquiry, need };
     this.#questions.isUrgent = ++this.#asking > 0;
     if (!need.isListed) need.waiting.add(check);

@@ -10,6 +10,8 @@ export interface Inquiry {
   readonly name: string;
   /** The peers that have not consented, and whether each has objected. */
   readonly awaited: Map<NodeId, boolean>;
+  /** Whether a peer has objected since all were last asked. */
+  wasRefused: boolean;
   /** Called when no peer is awaited any more. */
   readonly consented: () => void;
 }
@@ -92,6 +94,7 @@ export class Objections {
         if (!refused.has(i)) consent(inquiry, peer);
         else if (inquiry.awaited.has(peer)) {
           inquiry.awaited.set(peer, true);
+          inquiry.wasRefused = true;
           line.refused.add(inquiry);
         }
       });

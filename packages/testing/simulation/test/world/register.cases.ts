@@ -204,6 +204,19 @@ test("register: a peer objects while it may have the asker's group", async (t) =
   t.true(await world.until(() => founding.isDone, 1_000), "a destroyed group");
 });
 
+test("register: after an objection, the peers that had consented are asked again", async (t) => {
+  const world = worldOf(5);
+  const held = { hasHistory: () => true };
+  await world.runFor(100);
+  const entry = await enter(world, "n4", "raft/a", held);
+  const founding = await found(world, "n1", "raft/a");
+  await enter(world, "n5", "raft/a", held);
+  await on(world, "n4", () => entry[Symbol.dispose]());
+  await on(world, "n4", (host) => host.register.release("raft/a"));
+  await world.runFor(5_000);
+  t.deepEqual([founding.isDone, founding.entry.awaited.objecting], [false, ["n5"]]);
+});
+
 test("register: groups that are older than the register object, and are known names", async (t) => {
   const world = worldOf(4);
   await on(world, "n4", async ({ disk }) => {

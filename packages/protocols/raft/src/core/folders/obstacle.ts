@@ -88,7 +88,7 @@ function election(s: ReplicationState, others: NodeId[], withData: readonly Node
   const refusals = new Map(unlisted.map((id) => [id, false]));
   const canCommit = reachedByQuorum(s.members, (id) => Number(!refusals.has(id))) > 0;
   if (!canCommit || tally(s.members, refusals) === "lost")
-    return `${why} The other voters are too few for that. Put the original folders back. Or accept the loss of what all folders lack: ${adopt}. Or use ${recover}.`;
+    return `${why} The other voters are too few for that. Put the original folders back. Or accept the loss of what all folders lack: ${adopt}. Or use ${recover}. If you have destroyed the group, destroy it on all voters instead.`;
   const listed = voters.filter((id) => !unlisted.includes(id));
   const silent = listed.filter((id) => id !== s.id && !s.heard.has(id) && !withData.includes(id));
   return `${why} ${names(listed)} must elect that leader${silent.length > 0 ? `, but there is no answer from ${names(silent)}` : ""}. Start them. If their folders are lost too, use ${recover}.${s.folder.isCopy ? " If they are adopted, call adoptFolder for this folder too." : ""}`;
