@@ -208,9 +208,8 @@ export interface Consensus<Command, Result, Query, Answer>
   ): () => void;
   /**
    * Closes this member and deletes the log's data on its host. Resolves once the deletion is durable. An interrupted deletion
-   * continues when the log is opened again. A member that is opened again counts as a new
-   * folder. The files of a state machine on disk are not deleted. If the group was opened again
-   * since, it only warns.
+   * continues when the log is opened again. A member that is opened again counts as a new folder. The files of a state machine
+   * on disk are not deleted. If the group was opened again since, it only warns.
    */
   destroy(): Promise<void>;
   /** The internal state, for invariant checks. */

@@ -63,7 +63,7 @@ export interface Coordinator extends AsyncDisposable {
    */
   decide(inDoubt: Pick<InDoubt, "participant" | "transaction">, decision: "commit" | "abort"): Promise<void>;
   /**
-   * Adds a node that runs with `voters: []` to the replicated log of decisions, or brings back a voter that has lost its disk.
+   * Adds a node that runs with `voters: []` to the replicated log of decisions.
    * Throws `OptionError` if this node is not a member of such a log, and the errors of the log's `addVoter`.
    */
   addVoter(id: NodeId, address?: string, wait?: Wait): Promise<void>;

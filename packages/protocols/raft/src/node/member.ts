@@ -260,7 +260,10 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   }
 
   read(query?: Query, options?: ReadOptions): Promise<Answer> {
-    return this.#answer(() => this.#log.read(query as Query, this.#calls.checked("read", options)), options);
+    const call = (): Promise<Answer> => this.#log.read(query as Query, this.#calls.checked("read", options));
+    // A stale read answers at once, so it is no sign of readiness.
+    if (options?.consistency === "stale") return rejecting(call).catch(this.#explain);
+    return this.#answer(call, options);
   }
 
   barrier(wait?: Wait): Promise<void> {
@@ -276,9 +279,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   }
 
   openSession(options?: ProposeOptions): Promise<Session<Command, Result>> {
-    return rejecting(() => this.#log.openSession(this.#calls.checked("openSession", options))).catch(
-      this.#explain,
-    );
+    return this.#answer(() => this.#log.openSession(this.#calls.checked("openSession", options)), options);
   }
 
   async takeSnapshot(wait: Wait = {}): Promise<{ readonly index: number }> {

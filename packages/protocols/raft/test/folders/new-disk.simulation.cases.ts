@@ -109,6 +109,7 @@ test("the first answer of an emptied voter shows that the next one may be emptie
     (member) => member.propose({ key: "k", value: 1 }),
     (member) => member.read("k"),
     (member) => member.barrier(),
+    (member) => member.openSession(),
   ];
   await world.call("n1", calls[0]);
   for (const call of calls)
@@ -120,6 +121,21 @@ test("the first answer of an emptied voter shows that the next one may be emptie
       t.is(world.node(id).status().lostDiskSeenBy, undefined);
     }
 });
+
+for (const id of ["n1", "n3"])
+  test(`a stale read on the emptied ${id} neither waits for its vote, nor ends the wait of other calls`, async (t) => {
+    const group = await withLearners();
+    const { world } = group;
+    await group.ask(world.node("n1")!.changeMembers({ voters: world.ids }));
+    await group.ask(world.node("n1")!.transferLeadership("n2"));
+    await restartEmpty(group, id, 0);
+    await world.until(() => group.status(id)?.leader === "n2", 5_000);
+    const member = world.node(id)!;
+    await group.ask(member.read("k", { consistency: "stale" }));
+    t.is(member.status().commitIndex, 0);
+    await group.ask(member.barrier());
+    t.is(member.status().lostDiskSeenBy, undefined);
+  });
 
 test("a leader refuses a change whose majority needs a voter that has lost its disk", async (t) => {
   const group = new Group();
