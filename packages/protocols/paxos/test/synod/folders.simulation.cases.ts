@@ -1,6 +1,6 @@
 // Agreements whose folders are new, emptied, copied or adopted.
 import { withHost } from "@coterie/host";
-import { faultAtEveryStep, World } from "@coterie/simulation";
+import { calmNetwork, faultAtEveryStep, World } from "@coterie/simulation";
 import { openAtomicFile } from "@coterie/storage";
 import { depth } from "@coterie/test-support";
 import test from "ava";
@@ -104,6 +104,22 @@ test("a folder that was replaced while no agreement was open votes in the next o
   await s.restart(all);
   s.stop("a");
   t.is(await s.propose("b", "red"), "red");
+});
+
+test("four acceptors in two sites do not split between a record and a new charter", async (t) => {
+  const ids = [..."abcd"];
+  for (const afterMs of [20, 60, 100]) {
+    const s = await scene({ nodes: ids, acceptors: ids });
+    for (const pair of ["ac", "ad", "bc", "bd"])
+      s.world.network.remodel([...pair], { ...calmNetwork, delay: { minMs: 40, meanMs: 0.2 } });
+    s.stop(ids);
+    s.world.wipe("d");
+    s.names = ["next"];
+    for (const id of ids) s.world.start(id);
+    await s.world.until(() => s.world.node("a"), 1_000);
+    await s.world.runFor(afterMs);
+    t.is(await s.propose("a", "red"), "red");
+  }
 });
 
 test("with too few of its folders, an agreement waits until all are adopted, and keeps a value that one has", async (t) => {

@@ -236,10 +236,7 @@ export class SynodCore implements Core<SynodMessage, SynodRecord, OwnEffect> {
     const roll = this.#roll;
     const { viable } = roll;
     const founded = roll.heard === this.#unopposed ? roll.founded : undefined;
-    // A record may list a lost folder. So the other acceptors get some time to answer, and to found a charter in which all vote.
-    const mayBind =
-      viable !== undefined && (roll.hasBegun || roll.isUnanimous(viable) || this.#attempts > patientAttempts);
-    const charter = mayBind ? viable : founded;
+    const charter = viable === undefined || this.#hopesForBetter(viable) ? founded : viable;
     if (charter !== undefined && this.#seeksCharter) {
       this.#seat = { ...this.#seat, charter, isBound: true };
       this.#attempts = 0;
@@ -250,13 +247,20 @@ export class SynodCore implements Core<SynodMessage, SynodRecord, OwnEffect> {
     if (this.#wanted !== undefined && this.#charter === "") this.#attempt(this.#wanted, now);
   }
 
+  /** A record may list a lost folder. So the other acceptors get some time to answer, and to found a charter in which all vote. */
+  #hopesForBetter(charter: string): boolean {
+    return !this.#roll.hasBegun && !this.#roll.isUnanimous(charter) && this.#attempts <= patientAttempts;
+  }
+
   // The acceptor.
 
   /** Binds this folder to a charter under which it votes. The binding is stored with the vote. */
   #admit(from: NodeId, charter: string): boolean {
     const { acceptors, id } = this.#options;
-    const isOutdated = !this.#seat.isBound && this.#roll.isOutdated(charter);
-    const votes = this.#isAcceptor && !isOutdated && votesUnder(charter, acceptors, id, this.#seat);
+    // Once this acceptor has reported all marks, the others may found a charter. A split could leave both without a quorum.
+    const maySplit = this.#roll.heard !== "" && this.#hopesForBetter(charter);
+    const declines = !this.#seat.isBound && (maySplit || this.#roll.isOutdated(charter));
+    const votes = this.#isAcceptor && !declines && votesUnder(charter, acceptors, id, this.#seat);
     if (votes) this.#seat = { ...this.#seat, charter, isBound: true };
     else this.#sendStanding(from);
     return votes;
