@@ -199,6 +199,8 @@ export class ClusterGuard implements Greeting {
   #separateIfAllCopied(): void {
     const identity = this.#identity;
     const voters = identity.voters ?? (identity.settled ? founderIds(identity) : []);
+    // The cluster may have grown beyond its founders. A node that knows no voters, such as a client, lets the founders decide.
+    if (identity.settled && !identity.voters && !voters.includes(this.#parts.id)) return;
     if (voters.every((id) => id === this.#parts.id || this.#met.get(id)?.lineage?.copied))
       this.#learn({ ...identity, copied: false });
   }

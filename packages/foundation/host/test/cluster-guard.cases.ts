@@ -204,6 +204,23 @@ test("copies of only some voters and a new folder hear each other, and still ret
   for (const { guard } of others) t.deepEqual(guard.founders, a!.lineage.founders);
 });
 
+test("a first node that has moved together with a client returns to the cluster that has grown from it", (t) => {
+  const nodes = ["a", "b", "c", "client"].map(fresh);
+  const [a, b, c, client] = nodes as [Node, Node, Node, Node];
+  a.guard.begin();
+  linkAll(nodes);
+  for (const { guard } of [a, b, c]) guard.settle(["a", "b", "c"]);
+  const moved = copied([a, client]);
+  linkAll(moved);
+  t.is(link(moved[0]!, b), undefined);
+  spread(moved);
+  t.deepEqual(linkAll([...moved, b, c]), []);
+
+  const all = copied(nodes);
+  linkAll(all);
+  t.truthy(link(all[3]!, b), "with copies of all voters, the client belongs to the separate cluster");
+});
+
 test("originals, copies that have started, and new folders belong together once all are adopted", (t) => {
   const [a, b, c] = cluster("a", "b", "c", "d", "e");
   const others = [...copied([b!, c!]), fresh("d"), fresh("e")];
