@@ -4,6 +4,7 @@ import { errorText } from "@coterie/node-kit";
 import { MembershipError, NotBegunError } from "./errors.ts";
 import type { Hook, OpeningPart } from "./parts.ts";
 import type { Pieces } from "./pieces.ts";
+import { isClaiming } from "./roster/claim.ts";
 import type { Copy } from "./roster/copy.ts";
 
 const retryMs = 1_000;
@@ -94,7 +95,14 @@ async function sourcesAmong(
   wait: Wait,
 ): Promise<Sources> {
   const ids = roster.members().filter((peer) => copies.get(peer)?.hasData);
-  if (!roster.hasData && ids.length === 0) throw new MembershipError("No node with the data answers.");
+  if (!roster.hasData && ids.length === 0) {
+    const mayHaveData = (copy: Copy | undefined): boolean => !copy || copy.hasData || isClaiming(copy);
+    throw new MembershipError(
+      roster.peers().some((peer) => mayHaveData(copies.get(peer)))
+        ? "No node with the data answers."
+        : "All nodes have replaced folders without data. Bring a folder back. To begin a new cluster instead, stop all nodes, and start them with empty folders.",
+    );
+  }
   const told = await census.ask([...copies.keys()], wait.signal);
   return { ids, isInformed: ids.some((peer) => told.includes(peer)) };
 }

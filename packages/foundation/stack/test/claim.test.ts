@@ -81,6 +81,20 @@ test("a folder that is lost during the first start leaves the others their claim
   t.deepEqual(await foundersAmong(founders), ["n1", "n3"]);
 });
 
+test("if each folder is lost during the first start, the nodes say how to begin again", async (t) => {
+  const { world, start, join, foundersAmong } = machines();
+  await start(["n1", "n2"]);
+  for (const id of ["n1", "n2"]) await start([id], { isEmptied: true });
+  await start(["n3"]);
+  await start(["n3"], { isEmptied: true });
+  await t.throwsAsync(join("n1"), { message: /stop all nodes, and start them with empty folders/ });
+  world.crash("n3");
+  await t.throwsAsync(join("n1"), { message: "No node with the data answers." });
+  world.crash("n2");
+  await start(founders, { isEmptied: true });
+  t.deepEqual(await foundersAmong(founders), founders);
+});
+
 test("one founder is enough, if the others join it", async (t) => {
   const { start, foundersAmong } = machines();
   await start(["n1"]);
