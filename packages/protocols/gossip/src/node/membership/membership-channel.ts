@@ -16,8 +16,8 @@ function isData({ kind, records, events }: Message): boolean {
 
 /**
  * One membership channel over two lanes. Messages with many records or events use the bulk lane, so that they never delay a ping. Both
- * lanes are droppable: when an outbox is full, messages are dropped, and the protocol sends their content again. `overhear` gets each
- * message before the receiver. All messages are upkeep, except for batches of events and answers to queries.
+ * lanes are droppable: when an outbox is full, messages are dropped, and the protocol sends their content again. All messages are
+ * upkeep, except for batches of events and answers to queries.
  */
 export function openMembershipChannel(transport: Transport): Channel<Message> {
   const control = transport.open("membership", Message, { lane: "control", droppable: true });
