@@ -103,7 +103,7 @@ export function afterLoss(site: Site, group: Group): void {
   beginEra(
     site,
     group,
-    Object.assign(new Era(rows, source?.term), {
+    Object.assign(new Era(rows, source?.floorFor(sole.content!.last.term)), {
       mustBegin: members.changedAt === 0 && kept.length === 1 && sole.content!.last.index === stableIndex,
       heirs: [sole],
     }),
@@ -217,8 +217,8 @@ function adoptedEra(site: Site, group: Group, adopted: readonly NodeId[]): Era {
 
 /** A new era that continues the log of a running member. */
 export function eraAfter(site: Site, group: Group, id: NodeId): Era {
-  const { log } = site.member(id, group)!.inspect();
+  const { log, term: reached } = site.member(id, group)!.inspect();
   const source = group.eraOf(group.folder(id).content!.history);
   const rows = source?.rows.fork(({ index, term }) => index <= log.base.index || log.term(index) === term);
-  return new Era(rows, source?.term);
+  return new Era(rows, source?.floorFor(reached));
 }

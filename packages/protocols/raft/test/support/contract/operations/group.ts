@@ -73,6 +73,11 @@ export class Era {
     this.rows = rows;
     this.term = term;
   }
+
+  /** The term that an adoption of a folder in `term` must exceed. A folder from before this era's skipped terms cannot know them. */
+  floorFor(term: number): number {
+    return this.term - term < 2 ** 13 ? this.term : 0;
+  }
 }
 
 export const hasEntries = ({ content }: Folder): boolean => (content?.stableIndex ?? 0) > 0;
