@@ -40,7 +40,7 @@ import { groupIdOf, hasRivalEntries, isObstructed, learnHistory, logIdOf } from 
 import { isUncounted } from "./folders/counting.ts";
 import { advanceFounding, isFromReplacedFolder } from "./folders/founding.ts";
 import { obstacleOf } from "./folders/obstacle.ts";
-import { givesWay, isUnlisted, noteListing, watchOwnVote } from "./folders/own-folder.ts";
+import { dropNamelessLog, givesWay, isUnlisted, noteListing, watchOwnVote } from "./folders/own-folder.ts";
 import { noteFolder, renewMarks } from "./folders/renewal.ts";
 import { callRoll, onRollCall, report, rollCallAt } from "./folders/roll-call.ts";
 import { becomeFollower, checkQuorum, followLeader, forgetLeader, isUnresponsive } from "./leadership.ts";
@@ -269,6 +269,7 @@ export abstract class LeaderCore<
     // A later term makes any member a follower.
     if (term > s.term && this.hasBegun(body)) becomeFollower(s, term, isLeaders(body) ? from : null);
     if (term < s.term) return this.#answerStale(from, body);
+    if (isLeaders(body) && s.hasNamelessLog) dropNamelessLog(s);
     if (isLeaders(body) && hasRivalEntries(s, groupId) && !givesWay(s, message.introduction)) return;
     if (isLeaders(body)) learnHistory(s, message, message.introduction?.charter);
     this.#handle(from, message, body as LeaderBody);

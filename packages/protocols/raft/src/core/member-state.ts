@@ -28,6 +28,7 @@ export class MemberState<Body extends { $case: string; value: unknown }, Own> ex
     const hasNewMark = stored?.mark !== this.folder.mark;
     if (hasNewMark || stored?.isRecovered) this.persistence.stateChanged();
     startFounding(this, recovered.state === null, hasNewMark);
+    this.hasNamelessLog = this.folder.isCopy && this.log.lastIndex > 0 && logIdOf(this) === undefined;
   }
 
   send(to: NodeId, body: NoInfer<Body> | LeaderBody, term: number = this.term): void {

@@ -292,6 +292,8 @@ export abstract class ReplicationState {
   hasJoined: boolean;
   /** The members that an empty log has without a charter. */
   givenMembers: Members;
+  /** Whether this member has started on a copy whose entries name no history, and has not met a leader since. */
+  hasNamelessLog = false;
   /** The commit index in the leader's latest request to append. */
   leaderCommit = 0;
   /** As in `LeaderInspection`. */

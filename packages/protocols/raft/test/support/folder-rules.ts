@@ -267,6 +267,20 @@ export function testFolderRules(name, Core) {
     t.deepEqual([is.commitIndex > 0, is.members.isVoter("d"), is.isUnconfirmed], [true, false, true]);
   });
 
+  scene("a copy from before its first commit does not pass for a later history without a charter", (t) => {
+    const cores = coresOf(abc, { needsAllFounders: false });
+    cores.filter = (e) => (kindOf(e) === "appendResponse" ? undefined : e);
+    cores.start().put("a", "lost");
+    const backup = cores.backup("c");
+    for (const id of abc) cores.replaceDisk(id);
+    cores.down.add("c");
+    cores.start().put("a", "kept");
+    cores.filter = (e) => e;
+    cores.run(500).restore("c", backup);
+    cores.down.clear();
+    t.deepEqual(logs(cores.run(3_000)), ["kept", "kept", "kept"]);
+  });
+
   /** b has acknowledged the first entry of a second history, but knows of no commit. Returns the first one's messages to b. */
   function begunAgain(cores) {
     const late = cores.put("a", "lost").sent.filter(({ from, to }) => from === "a" && to === "b");

@@ -112,7 +112,7 @@ export function hasRivalEntries(s: ReplicationState, charterId: number | undefin
 }
 
 /** Entries under another charter may share their index and term with the leader's. */
-function dropLog(s: ReplicationState): void {
+export function dropLog(s: ReplicationState): void {
   s.log.reset(logStart);
   s.persistence.reset(logStart);
   if (s.history.truncate(1)) s.membersChanged();

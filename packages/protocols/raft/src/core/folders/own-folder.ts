@@ -1,8 +1,10 @@
 import type { NodeId } from "@coterie/host";
 import { votersExcept } from "@coterie/log-engine";
+import { anyFolder } from "@coterie/log-engine/internal";
 import type { Heartbeat, Introduction, StoredFolder } from "../../gen/leader.ts";
 import { isOnlyVoter } from "../membership/first-members.ts";
 import type { ReplicationState } from "../replication-state.ts";
+import { dropLog } from "./charter.ts";
 import { drawMark } from "./folder-state.ts";
 
 // A voter is a folder. The other members rely on the votes and entries that it has stored. So a folder that may lack some of
@@ -46,6 +48,14 @@ export function givesWay(s: ReplicationState, introduction: Introduction | undef
   return introduction !== undefined;
 }
 
+/** A copy may be from any earlier history. If its log has no id, it cannot be compared with the leader's, and is fetched again. */
+export function dropNamelessLog(s: ReplicationState): void {
+  s.hasNamelessLog = false;
+  if (s.groupId !== undefined || s.commit > 0) return;
+  changeFolder(s, { mark: drawMark(s.random), isAdopted: false });
+  dropLog(s);
+}
+
 /** Called with what a member of a running group lists for this id. An empty log cannot tell that itself. */
 export function noteListing(s: ReplicationState, from: NodeId, introduction: Introduction): void {
   const { folder, log } = s;
@@ -62,7 +72,7 @@ export function noteListing(s: ReplicationState, from: NodeId, introduction: Int
 /** Keeps `lostDiskSeenBy` set from the first sign that this voter's folder is unlisted until its vote is committed. */
 export function watchOwnVote(s: ReplicationState): void {
   const { id, members, folder, log, commit } = s;
-  const isListed = members.lists(id, folder);
+  const isListed = members.lists(id, folder) && members.markOf(id) !== anyFolder;
   if (!isListed && members.isVoter(id)) {
     if (s.lostDiskSeenBy.length === 0 && log.lastIndex > 0)
       s.lostDiskSeenBy = isOnlyVoter(s) ? [id] : votersExcept(members, id);
