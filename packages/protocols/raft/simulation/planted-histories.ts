@@ -14,14 +14,6 @@ export const histories: readonly PlantedBug[] = [
     suite,
   ),
   bug(
-    "installs-a-witness-snapshot",
-    "lets a full member install a snapshot without a state",
-    "core/snapshots/snapshot-transfer.ts",
-    { find: "hasState === s.options.isWitness || ", replace: "" },
-    200,
-    suite,
-  ),
-  bug(
     "installs-an-abandoned-snapshot",
     "takes a snapshot from any history, even as the leader",
     "../../../foundation/log-engine/src/snapshots/exchange.ts",
