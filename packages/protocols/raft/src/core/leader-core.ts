@@ -261,7 +261,7 @@ export abstract class LeaderCore<
     wakeOnMessage(s, from, message);
     if (this.isDisruptive(from, term, withoutLateTransfer(s, body, message.transferTerm))) return;
     // A candidate must not take over entries that were appended under another charter.
-    const differs = groupId !== undefined && groupId !== (logIdOf(s) ?? groupId) && this.wouldLend(body);
+    const differs = this.wouldLend(body) && groupId !== undefined && groupId !== (logIdOf(s) ?? groupId);
     const isOtherLog = differs || (groupId !== undefined && s.log.lastIndex === 0);
     const no = isOtherLog ? this.refused(body) : undefined;
     if (no !== undefined) return this.handleMessage(from, s.term, no);

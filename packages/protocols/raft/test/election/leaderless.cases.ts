@@ -20,7 +20,7 @@ test("a member without a leader reports which members it does not hear [slow]", 
         if (warning.message.includes("lonely")) resolve(warning.message);
       }),
     );
-    t.regex(await message, /"lonely" has had no leader for 10 s.*a hears nothing from b, c/);
+    t.regex(await message, /"lonely" has had no leader for 10 s.*no answer from b, c/);
   } finally {
     await rm(directory, { recursive: true });
   }

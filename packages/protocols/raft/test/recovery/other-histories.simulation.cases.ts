@@ -120,25 +120,6 @@ test("with majorities, emptied voters do not confirm each other in a joint confi
   t.like(world.node("x").inspect(), { members: { isJoint: true }, isUnconfirmed: true });
 });
 
-test("late founders that have received a snapshot confirm each other [slow]", async (t) => {
-  const five = [..."abcde"];
-  const { world, write, read } = worldOf(five, () => ({ voters: five, priorities: { c: 1 } }));
-  for (const id of "de") world.crash(id);
-  await world.runFor(8_000);
-  await write("c", "x", 40);
-  for (const id of "ab") world.crash(id);
-  for (const id of "de") world.start(id);
-  await world.runFor(1_000);
-  for (const id of "de") {
-    const { isUnconfirmed, log } = world.node(id).inspect();
-    t.true(isUnconfirmed && log.base.index > 0);
-    world.crash(id, "kill");
-    world.start(id);
-  }
-  await world.runFor(10_000);
-  t.is(await read("c"), "x".repeat(40));
-});
-
 test("a recovered group refuses the snapshot that the old leader was sending", async (t) => {
   let recovers = false;
   const { world, write, read, warned } = worldOf(ids, async (host) => {

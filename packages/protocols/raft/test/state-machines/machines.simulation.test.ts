@@ -103,6 +103,7 @@ for (const place of ["in memory", "on disk"])
       ...compacting,
       nodes: 4,
     });
+    await read("n1");
     for (const id of ["n3", "n4"]) world.crash(id);
     const seen = [];
     let isWriting = true;

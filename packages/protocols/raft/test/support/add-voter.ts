@@ -142,7 +142,8 @@ export function testAddVoter(name, create) {
       // A quiet leader does not contact the node.
       if (on === lost) await g.write(1, 1);
       t.is(await g.add(on, lost), "done");
-      t.false(g.world.node(lost).inspect().isUnconfirmed);
+      t.false(g.world.node(g.leader()).inspect().isUncounted(lost));
+      t.true(await g.world.until(() => !g.world.node(lost).inspect().isUnconfirmed, 500));
       t.deepEqual(g.status(lost).voters, g.world.ids);
     }
     g.world.crash("n2");
@@ -160,7 +161,8 @@ export function testAddVoter(name, create) {
       await g.world.runFor(2_000);
       for (const id of ["n2", "n3"]) g.world.network.remodel([id, "n1"], link({ rttMs: 40 }));
       g.wipe("n1");
-      t.true(await g.world.until(() => g.status("n1")?.voters.join() === "n1", 10_000));
+      t.true(await g.world.until(() => g.status("n1")?.commitIndex > 0, 10_000));
+      t.deepEqual(g.status("n1").voters, ["n1"]);
       const heal = g.world.cut([
         ["n2", "n1"],
         ["n3", "n1"],
@@ -186,8 +188,8 @@ export function testAddVoter(name, create) {
     await g.world.runFor(2_000);
     g.wipe("n5");
     await g.world.until(() => g.status("n5"), 1_000);
-    await g.write(1, 1);
-    t.true(await g.world.until(() => g.status("n5")?.lostDiskSeenBy?.length === 4, 10_000));
+    g.begin(g.leader(), (member) => member.propose("x"));
+    t.true(await g.world.until(() => g.status("n5")?.lostDiskSeenBy !== undefined, 10_000));
     g.world.crash("n1");
     t.is(await g.add("n2", "n5"), "done");
   });

@@ -60,6 +60,9 @@ export function onRollCall(
   if (listens && toMark !== undefined) reports.set(from, { ...call, mark, term, groupId });
   const isUnused = call.charter !== undefined && call.charter.groupId !== (groupId ?? charterId);
   if (isUnused && mayPromise(s, call.charter!)) promise(s, call.charter!);
+  // A late message of a lost history may have given a non-voter its charter. Only that charter's voters can release it.
+  else if (isUnused && call.asks && s.leader === null && promisedCharter(s) && !s.members.isVoter(s.id))
+    for (const voter of s.members.voters) if (voter !== from) s.send(voter, report(s, true));
   const isNews = known?.mark !== mark || known.standing !== call.standing;
   if (call.asks) s.send(from, report(s, listens && toMark === undefined && isNews));
 }

@@ -67,7 +67,7 @@ function ownMark(watch: Watch): Rule {
     if (watch.foldersOf(id).some((other) => other !== trail && other.last.folder.mark === mark))
       return `${id} has the mark of its earlier folder`;
     // A copy has no vote to lose. It draws another mark when it gives up the entries of an earlier history.
-    if (before?.isRestoring) return undefined;
+    if (before?.folder.isCopy) return undefined;
     const wasUsed = before?.hardStateIsDurable && (before.vote !== null || before.stableIndex > 0);
     return wasUsed ? `${id} has drawn a new mark, although it has kept its folder` : undefined;
   };

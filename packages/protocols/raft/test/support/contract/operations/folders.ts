@@ -178,6 +178,8 @@ function adoptable(group: Group, ids: readonly NodeId[]): NodeId[] {
     if (members.all.includes(id) && members.isWitness(id) !== isWitness(folder, id)) return false;
     if (!hasEntries(folder)) return true;
     const own = folder.content!;
+    // A witness that is ahead would stop, so the manual says to empty it.
+    if (isWitness(folder, id) && compareLogs(own, group.folder(latest).content!) > 0) return false;
     // The adoption would wait for a later log that has left the voters, and tell the operator to empty it.
     if (
       members.isVoter(id) &&
