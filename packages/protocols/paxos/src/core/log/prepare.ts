@@ -97,6 +97,7 @@ export function isFurther(one: Extent, other: Extent): boolean {
 /** Requests the lender's entries after a position where both logs may agree. */
 export function borrow(s: State, { index, term }: Extent): void {
   if (s.lender === null) return;
+  s.borrowedAfter = index;
   s.send(s.lender, { $case: "borrow", value: { prevIndex: index, prevTerm: term } });
   if (s.options.links === undefined) return;
   s.borrowedAt = s.now;
@@ -146,6 +147,8 @@ export function onLend(s: State, from: NodeId, { prevIndex, prevTerm, entries }:
   if (s.role !== "candidate" || s.lender !== from) return;
   // Another folder of the lender may have answered, whose log is older.
   if (!s.votes.get(from) || !isFurther(s.extents.get(from)!, s.log.last)) return;
+  // Each copy of an earlier loan would begin another chain of requests.
+  if (entries.length > 0 && prevIndex !== s.borrowedAfter) return;
   // Entries from a witness's log have no content, so they must not enter a full member's log.
   if (entries.some(({ kind }) => kind === EntryKind.WITHHELD)) return;
   restartElectionTimer(s);

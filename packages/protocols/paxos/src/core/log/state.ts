@@ -25,6 +25,8 @@ export class State extends MemberState<Body, never> {
   lender: NodeId | null = null;
   /** When this candidate last asked the lender, and when it next reminds the voters of its ballot. */
   borrowedAt = 0;
+  /** The index after which the latest request asks for entries. */
+  borrowedAfter = 0;
   remindAt: number = Number.POSITIVE_INFINITY;
   /** The entries that this acceptor lends to a candidate: all entries from `from` on. */
   loan: { readonly to: NodeId; readonly from: number; readonly reader: LogReader } | null = null;

@@ -164,9 +164,11 @@ export class ReplacedNode extends CalledNode {
   receive(from, message) {
     if (this.ignores(message)) return;
     const { s } = this.core;
+    const isNameless = s.hasNamelessLog;
     const [history, { mark }, { commit }] = [this.history(), s.folder, s];
     super.receive(from, message);
-    this.hasDroppedLog ||= s.folder.mark !== mark && commit === 0 && history !== this.history();
+    this.hasDroppedLog ||=
+      s.folder.mark !== mark && commit === 0 && (isNameless || history !== this.history());
   }
 
   sendSnapshot(effect) {
