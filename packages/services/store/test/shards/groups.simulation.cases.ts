@@ -442,7 +442,8 @@ test("members can be replaced group by group while the store is used [slow]", as
       });
     },
   });
-  const areLed = (): boolean => members.n1?.length === 2 && members.n1.every((one) => one.status().leader);
+  const areLed = (): boolean =>
+    members.n1?.length === 2 && members.n1.every((one) => one.status().commitIndex > 0);
   await world.until(areLed, 10_000);
   let puts = 0;
   world.on("n2", async (store) => {

@@ -15,7 +15,7 @@ export interface Sight {
   /** The member. A restart creates a new object. */
   readonly of: Inspectable;
   readonly id: NodeId;
-  readonly folder: Folder;
+  readonly folder: Folder & { readonly isCopy?: boolean };
   readonly history: string;
   readonly role: LeaderInspection["role"];
   readonly term: number;
