@@ -281,6 +281,17 @@ export function testFolderRules(name, Core) {
     t.deepEqual(logs(cores.run(3_000)), ["kept", "kept", "kept"]);
   });
 
+  scene("an adoption refuses a copy from before the first commit of an earlier history", (t) => {
+    const cores = coresOf();
+    cores.filter = (e) => (kindOf(e) === "appendResponse" ? undefined : e);
+    const backup = cores.start().backup("c");
+    cores.filter = (e) => e;
+    for (const id of abc) cores.replaceDisk(id);
+    cores.start().put("a", "kept").restore("c", backup, true);
+    t.is(cores.adopt("a", "b").run(5_000).leader, undefined);
+    t.regex(cores.get("a").is.obstacle, /c is a copy from another history/);
+  });
+
   /** b has acknowledged the first entry of a second history, but knows of no commit. Returns the first one's messages to b. */
   function begunAgain(cores) {
     const late = cores.put("a", "lost").sent.filter(({ from, to }) => from === "a" && to === "b");

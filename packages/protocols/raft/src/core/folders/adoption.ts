@@ -42,8 +42,8 @@ export function objectionOf(
 
 /** Logs can be compared if they are of one history, or if an adoption has led from one to the other. */
 function isRelated(s: ReplicationState, { groupId, charter }: Report): boolean {
-  if (groupId === undefined || s.groupId === undefined) return true;
-  const own = [s.groupId, s.charter?.charter?.adoption?.parent];
+  if (groupId === undefined || logIdOf(s) === undefined) return true;
+  const own = [logIdOf(s), s.charter?.charter?.adoption?.parent];
   return own.includes(groupId) || own.includes(charter?.adoption?.parent ?? groupId);
 }
 

@@ -18,7 +18,7 @@ export function changeFolder(s: ReplicationState, change: Partial<StoredFolder>)
 
 /** Whether this member is a voter whose folder has no vote yet. */
 export function isUnlisted({ id, members, folder }: ReplicationState): boolean {
-  return members.isVoter(id) && !members.lists(id, folder);
+  return members.isVoter(id) && (!members.lists(id, folder) || members.markOf(id) === anyFolder);
 }
 
 /**
@@ -44,7 +44,7 @@ export function hasAcknowledged(s: ReplicationState, from: NodeId, heartbeat: He
  */
 export function givesWay(s: ReplicationState, introduction: Introduction | undefined): boolean {
   if (introduction !== undefined && introduction.listedMark !== s.folder.mark)
-    changeFolder(s, { mark: drawMark(s.random), isOriginal: false });
+    changeFolder(s, { mark: drawMark(s.random), isOriginal: false, isAdopted: false });
   return introduction !== undefined;
 }
 

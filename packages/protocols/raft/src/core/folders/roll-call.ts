@@ -33,7 +33,18 @@ export function callRoll(s: ReplicationState): void {
   const pauseMs = options.heartbeatIntervalMs * 2 ** rollCalls.count++;
   rollCalls.askAt = s.now + Math.min(pauseMs, pauseTimeoutsMax * options.electionTimeoutMs);
   if (rollCalls.count === callsBeforeNotice) s.ask({ type: "notice", what: "waits", peer: s.id });
-  for (const voter of votersExcept(s.members, s.id)) s.send(voter, report(s, true));
+  for (const voter of askedVoters(s)) s.send(voter, report(s, true));
+}
+
+/** A late message may have brought the charter of a lost history. Only that charter's voters can release this folder. */
+function askedVoters(s: ReplicationState): NodeId[] {
+  const charter = promisedCharter(s);
+  return [
+    ...new Set([
+      ...votersExcept(s.members, s.id),
+      ...(charter ? votersExcept(membersOf(charter), s.id) : []),
+    ]),
+  ];
 }
 
 export function report(s: ReplicationState, asks: boolean): { $case: "rollCall"; value: RollCall } {
@@ -54,15 +65,16 @@ export function onRollCall(
   const abstains = s.options.needsAllFounders === false && s.members.voters.length === 0;
   if (abstains && call.standing === Standing.EMPTY) return;
   const { reports } = s.rollCalls;
-  const listens = s.leader === null && (s.members.isVoter(from) || s.members.voters.length === 0);
+  const listens = s.leader === null && (askedVoters(s).includes(from) || s.members.voters.length === 0);
   const known = reports.get(from);
   // A question may be a late one from an earlier folder, so only answers are reports.
-  if (listens && toMark !== undefined) reports.set(from, { ...call, mark, term, groupId });
+  if (listens && toMark !== undefined)
+    reports.set(from, { ...call, mark, term, groupId: groupId ?? charterId });
   const isUnused = call.charter !== undefined && call.charter.groupId !== (groupId ?? charterId);
   if (isUnused && mayPromise(s, call.charter!)) promise(s, call.charter!);
-  // A late message of a lost history may have given a non-voter its charter. Only that charter's voters can release it.
+  // A non-voter calls the roll only when it holds up another charter.
   else if (isUnused && call.asks && s.leader === null && promisedCharter(s) && !s.members.isVoter(s.id))
-    for (const voter of s.members.voters) if (voter !== from) s.send(voter, report(s, true));
+    for (const voter of askedVoters(s)) if (voter !== from) s.send(voter, report(s, true));
   const isNews = known?.mark !== mark || known.standing !== call.standing;
   if (call.asks) s.send(from, report(s, listens && toMark === undefined && isNews));
 }
