@@ -269,7 +269,11 @@ export abstract class LeaderCore<
     // A later term makes any member a follower.
     if (term > s.term && this.hasBegun(body)) becomeFollower(s, term, isLeaders(body) ? from : null);
     if (term < s.term) return this.#answerStale(from, body);
-    if (isLeaders(body) && s.hasNamelessLog) dropNamelessLog(s);
+    if (isLeaders(body) && s.hasNamelessLog) {
+      // Only an introduction shows whether the leader has a charter. It sends one once it has heard this folder.
+      if (groupId !== undefined && message.introduction === undefined) return s.send(from, report(s, false));
+      dropNamelessLog(s);
+    }
     if (isLeaders(body) && hasRivalEntries(s, groupId) && !givesWay(s, message.introduction)) return;
     if (isLeaders(body)) learnHistory(s, message, message.introduction?.charter);
     this.#handle(from, message, body as LeaderBody);
