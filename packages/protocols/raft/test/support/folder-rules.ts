@@ -283,11 +283,17 @@ export function testFolderRules(name, Core) {
 
   scene("an adoption refuses a copy from before the first commit of an earlier history", (t) => {
     const cores = coresOf();
-    cores.filter = (e) => (kindOf(e) === "appendResponse" ? undefined : e);
+    cores.filter = (e) => (e.to === "c" && cores.get("c").is.log.lastIndex > 0 ? undefined : e);
     const backup = cores.start().backup("c");
+    const { log, commitIndex, charterId: first } = cores.get("c").is;
+    t.deepEqual([log.lastIndex, commitIndex], [1, 0]);
     cores.filter = (e) => e;
+    cores.drop();
     for (const id of abc) cores.replaceDisk(id);
-    cores.start().put("a", "kept").restore("c", backup, true);
+    const { is } = cores.run(5_000).leader;
+    t.deepEqual(logs(cores.put(is.id, "kept")), ["kept", "kept", "kept"]);
+    t.not(is.historyId, first);
+    cores.restore("c", backup, true);
     t.is(cores.adopt("a", "b").run(5_000).leader, undefined);
     t.regex(cores.get("a").is.obstacle, /c is a copy from another history/);
   });

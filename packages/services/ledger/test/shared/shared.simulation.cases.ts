@@ -68,6 +68,8 @@ for (const [name, log] of Object.entries(logs))
             () => {},
           );
         });
+      // A first start needs all members.
+      await world.runFor(1_000);
       for (let round = 0; round < 6; round++) {
         const victim = ids[world.random.between(0, 3)]!;
         world.crash(victim, round % 2 === 0 ? "power" : "process");
