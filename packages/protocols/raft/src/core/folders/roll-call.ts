@@ -72,9 +72,10 @@ export function onRollCall(
     reports.set(from, { ...call, mark, term, groupId: groupId ?? charterId });
   const isUnused = call.charter !== undefined && call.charter.groupId !== (groupId ?? charterId);
   if (isUnused && mayPromise(s, call.charter!)) promise(s, call.charter!);
-  // A non-voter calls the roll only when it holds up another charter.
-  else if (isUnused && call.asks && s.leader === null && promisedCharter(s) && !s.members.isVoter(s.id))
-    for (const voter of askedVoters(s)) if (voter !== from) s.send(voter, report(s, true));
+  // A non-voter has no timer for roll calls. It calls the roll only when it holds up another charter.
+  const holdsUp = isUnused && call.asks && s.leader === null && !s.members.isVoter(s.id);
+  const isRival = holdsUp && (promisedCharter(s) ?? call.charter!).groupId !== call.charter!.groupId;
+  if (isRival && s.now >= s.rollCalls.askAt) callRoll(s);
   const isNews = known?.mark !== mark || known.standing !== call.standing;
   if (call.asks) s.send(from, report(s, listens && toMark === undefined && isNews));
 }
