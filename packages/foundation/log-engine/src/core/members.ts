@@ -4,7 +4,7 @@ import type { Quorum, Weights } from "./quorum.ts";
 
 /** The folder that a member runs on. */
 export interface Folder {
-  /** A random number, which is drawn anew whenever the folder may have forgotten a vote or an entry. */
+  /** A random number, which is drawn again whenever the folder may have forgotten a vote or an entry. */
   readonly mark: number;
   /** Whether the folder counts for a voter without a mark. */
   readonly isOriginal: boolean;

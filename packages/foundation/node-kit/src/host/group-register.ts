@@ -45,7 +45,7 @@ export interface Registration extends Disposable {
   /** Adds to the group's `ids`. */
   noteMembers(ids: readonly NodeId[]): void;
   /**
-   * Asks all peers that are not among `voters` anew, until none has a group of this name with this host among its `ids`. Calls
+   * Asks all peers that are not among `voters` again, until none has a group of this name with this host among its `ids`. Calls
    * `done` once that holds and a founders' record lists the voters. A further call replaces this one.
    */
   askPeers(voters: readonly NodeId[], done: () => void): void;

@@ -61,7 +61,7 @@ export function onRollCall(
   { mark = 0, toMark, term, groupId, charterId }: LeaderMessage<unknown>,
   call: RollCall,
 ): void {
-  // Whoever decides by itself when a group is new has not made this node a founder.
+  // With `needsAllFounders: false`, only a node that lists voters is a founder.
   const abstains = s.options.needsAllFounders === false && s.members.voters.length === 0;
   if (abstains && call.standing === Standing.EMPTY) return;
   const { reports } = s.rollCalls;
