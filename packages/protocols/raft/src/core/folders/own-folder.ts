@@ -64,9 +64,13 @@ export function noteListing(s: ReplicationState, from: NodeId, introduction: Int
   if (log.lastIndex > 0 || (toVoter ? isOwn : !added)) return;
   // The entries on their way begin with a configuration without marks, which must not count this folder.
   if (folder.isOriginal) changeFolder(s, { isOriginal: false });
-  if (!toVoter || s.lostDiskSeenBy.includes(from)) return;
+  if (toVoter) noteLostDisk(s, from);
+}
+
+function noteLostDisk(s: ReplicationState, from: NodeId): void {
+  if (s.lostDiskSeenBy.includes(from)) return;
   s.lostDiskSeenBy = [...s.lostDiskSeenBy, from];
-  if (!folder.isCopy) s.ask({ type: "notice", what: "lost-disk", peer: from });
+  if (!s.folder.isCopy) s.ask({ type: "notice", what: "lost-disk", peer: from });
 }
 
 /** Keeps `lostDiskSeenBy` set from the first sign that this voter's folder is unlisted until its vote is committed. */
@@ -74,14 +78,16 @@ export function watchOwnVote(s: ReplicationState): void {
   const { id, members, folder, log, commit } = s;
   const isListed = members.lists(id, folder) && members.markOf(id) !== anyFolder;
   if (!isListed && members.isVoter(id)) {
-    if (s.lostDiskSeenBy.length === 0 && log.lastIndex > 0)
-      s.lostDiskSeenBy = isOnlyVoter(s) ? [id] : votersExcept(members, id);
+    if (s.lostDiskSeenBy.length > 0) return;
+    if (log.lastIndex > 0) s.lostDiskSeenBy = isOnlyVoter(s) ? [id] : votersExcept(members, id);
+    else if (s.leader !== null) noteLostDisk(s, s.leader);
     return;
   }
   if (s.lostDiskSeenBy.length === 0 && !folder.isCopy) return;
   const isCurrent =
     isListed || (s.leader !== null && log.term(commit) === s.term && commit >= s.leaderCommit);
-  if (!isCurrent || commit === 0 || members.index > commit) return;
+  // A voter that was started without `voters` knows no configuration until its mark is listed.
+  if (!isCurrent || commit === 0 || members.index > commit || members.voters.length === 0) return;
   s.lostDiskSeenBy = [];
   // An adopted learner may have to follow the adoption of the voters.
   if (folder.isCopy) changeFolder(s, { isCopy: false, isAdopted: folder.isAdopted && !isListed });
