@@ -30,7 +30,7 @@ export function sendHeartbeat(s: ReplicationState, peer: NodeId, progress: Progr
     leaderCommit,
     ...acknowledgement(s, peer, leaderCommit),
     round: s.reads.round,
-    firstMembers: firstMembersFor(s, progress),
+    firstMembers: firstMembersFor(s, peer, progress),
     ...(rests ? { rest: true } : {}),
     ...(s.reads.lease.waivedRound === s.reads.round ? { noLease: true } : {}),
     ...s.freshness.for(peer),
@@ -51,8 +51,8 @@ export function nextHeartbeat({ now, options }: ReplicationState): number {
 }
 
 /** The list of first members, for a follower that may hold no entry of this leader's log. */
-export function firstMembersFor(s: ReplicationState, { state }: Progress): string | undefined {
-  return state === "probe" ? s.members.configuration.firstMembers : undefined;
+export function firstMembersFor(s: ReplicationState, peer: NodeId, { state }: Progress): string | undefined {
+  return state === "probe" || s.disagreeing.has(peer) ? s.members.configuration.firstMembers : undefined;
 }
 
 /** Whether a follower's log is known to be equal to the leader's. */

@@ -243,8 +243,6 @@ export abstract class LeaderCore<
       introduction,
     });
     if (kind === "refusal") s.disagreeing.set(from, s.now);
-    // Only a probe tells the other side that it belongs to this group too.
-    if (s.progress.get(from)?.state === "replicate") s.progress.get(from)!.becomeProbe();
     const refusal = asks || kind === "leader" ? report(s, false) : here && this.refusal(body, here);
     if (refusal) s.send(from, refusal);
     // Adopted folders enter their new history one after the other, which is no reason for a warning.

@@ -102,7 +102,7 @@ function sendEntries(s: ReplicationState, peer: NodeId, progress: Progress, last
     entries,
     leaderCommit: s.commit,
     round: s.reads.round,
-    firstMembers: firstMembersFor(s, progress),
+    firstMembers: firstMembersFor(s, peer, progress),
   };
   s.send(peer, { $case: "appendRequest", value });
   progress.askedAfter = s.reads.round;
