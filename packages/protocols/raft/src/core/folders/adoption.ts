@@ -2,7 +2,7 @@ import type { NodeId } from "@coterie/host";
 import { Configuration, EntryKind, votersExcept } from "@coterie/log-engine";
 import { type Charter, Standing } from "../../gen/leader.ts";
 import type { LeaderMessage, ReplicationState } from "../replication-state.ts";
-import { draftCharter, holdCharter, logIdOf, membersOf } from "./charter.ts";
+import { draftCharter, dropLog, holdCharter, logIdOf, membersOf } from "./charter.ts";
 import type { Report } from "./folder-state.ts";
 import { changeFolder, isUnlisted } from "./own-folder.ts";
 
@@ -86,7 +86,11 @@ export function followAdoption(s: ReplicationState, { groupId, introduction }: L
   const offered = introduction?.charter;
   if (s.folder.isAdopted && offered?.adoption && offered.adoption.parent === s.groupId)
     holdCharter(s, { charter: offered, isPromised: true, isOpen: true });
-  if (s.charter?.charter?.groupId === groupId) enterHistory(s, groupId);
+  if (s.charter?.charter?.groupId !== groupId) return;
+  // Unless both logs have an id, equal indexes and terms do not show that the entries are equal.
+  const { adoption } = s.charter.charter;
+  if (s.commit === 0 && adoption && (adoption.parent === undefined || logIdOf(s) === undefined)) dropLog(s);
+  enterHistory(s, groupId);
 }
 
 /** Whether the sender's folder is one of those with which this member was adopted. */
