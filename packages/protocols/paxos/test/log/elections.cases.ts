@@ -132,6 +132,17 @@ test("a ballot follows the latest one that any answer has named, also a late ans
   t.is(ballotOf(candidate(cores, "a").is.term).number, 8);
 });
 
+test("a repeated loan begins no second chain of requests", (t) => {
+  const cores = new Cores(ids, { messageBytesMax: 1 });
+  cores.remember("b", [65_793, 66_049, 66_305]);
+  const { term } = candidate(cores, "a").is;
+  const [promise] = tell(cores, "a", "b", term, "prepare", { transfer: false });
+  const [request] = tell(cores, "b", "a", term, "promise", promise);
+  const [loan] = tell(cores, "a", "b", term, "borrow", request);
+  t.like(tell(cores, "b", "a", term, "lend", loan), [{ kind: "borrow", prevIndex: 1 }]);
+  t.deepEqual(tell(cores, "b", "a", term, "lend", loan), []);
+});
+
 test("a loan of many messages may take longer than an election timeout", (t) => {
   const cores = new Cores(ids, { messageBytesMax: 1 });
   cores.remember("b", [65_793, 66_049, 66_305]);

@@ -267,6 +267,84 @@ export function testFolderRules(name, Core) {
     t.deepEqual([is.commitIndex > 0, is.members.isVoter("d"), is.isUnconfirmed], [true, false, true]);
   });
 
+  scene("an emptied voter is not ready after a heartbeat that was meant for its former folder", (t) => {
+    const cores = group().put("a", "1");
+    cores.replaceDisk("c");
+    cores.filter = (e) => (e.from === "c" ? undefined : e);
+    t.like(cores.run(300).get("c").is, { leader: "a", lostDiskSeenBy: ["a"] });
+  });
+
+  scene("an emptied voter without voters is not ready while the log has no configuration", (t) => {
+    const cores = coresOf(abc, { needsAllFounders: false });
+    cores.down.add("c");
+    cores.filter = (e) => {
+      const { value } = e.message.body;
+      if (value.entries?.[0]?.index > 1) return undefined;
+      if (value.entries) value.entries = value.entries.slice(0, 1);
+      return e;
+    };
+    const configuration = { voters: [], outgoing: [], learners: [] };
+    cores.start().replaceDisk("c", { configuration, ...founding({ isListed: false }) });
+    cores.down.clear();
+    const { is } = cores.run(500).get("c");
+    t.deepEqual([is.commitIndex, is.members.voters, is.lostDiskSeenBy], [1, [], ["a"]]);
+  });
+
+  scene("a copy from another history stops, also if the leader wants to send it a snapshot", (t) => {
+    const cores = group().put("a", "1");
+    const backup = cores.backup("c");
+    cores
+      .adopt(...abc)
+      .run(5_000)
+      .down.add("c");
+    const { id, core } = cores.run(5_000).leader;
+    core.compactFully(cores.put(id, "2", "3").leader.is.commitIndex);
+    cores.restore("c", backup);
+    cores.down.clear();
+    t.true(cores.run(1_000).effects("c", "disagreement").at(-1).stops);
+  });
+
+  scene("an adoption replaces a log without an id, whose entries may only look the same", (t) => {
+    const cores = coresOf(abc, { needsAllFounders: false });
+    cores.filter = (e) => (kindOf(e) === "appendResponse" ? undefined : e);
+    const backup = cores.start().put("a", "lost").backup("c");
+    for (const id of abc) cores.replaceDisk(id);
+    cores.start().put("a", "kept").restore("c", backup, true);
+    cores.filter = (e) => e;
+    const { leader } = cores.adopt("a", "b").run(5_000);
+    t.deepEqual(logs(cores), Array(3).fill(commands(leader).join()));
+  });
+
+  scene("a copy without an id follows no leader that has not introduced itself", (t) => {
+    const cores = coresOf(abc, { needsAllFounders: false });
+    cores.filter = (e) => (kindOf(e) === "appendResponse" ? undefined : e);
+    const backup = cores.start().put("a", "lost").backup("c");
+    cores.filter = (e) => e;
+    begunAgain(cores);
+    cores.filter = (e) => e;
+    const heartbeat = cores.run(500).sent.findLast((e) => e.to === "c" && kindOf(e) === "heartbeat");
+    cores.restore("c", backup);
+    cores.receive(heartbeat);
+    t.deepEqual([cores.get("c").is.historyId, kindOf(cores.network.at(-1))], [undefined, "rollCall"]);
+  });
+
+  scene("a non-voter that holds up another charter calls the roll once for many questions", (t) => {
+    const cores = group();
+    cores.join("d");
+    cores.filter = (e) => (e.to === "d" && kindOf(e) === "appendRequest" ? undefined : e);
+    cores.get("a").core.changeMembers({ voters: voters(...abc), learners: voters("d") }, cores.now);
+    const { charter } = cores.run(500).get("d").core.s.charter;
+    cores.restart("d");
+    const value = { asks: true, standing: 1, lastIndex: 0, lastTerm: 0, charter: { ...charter, groupId: 7 } };
+    for (let round = 0; round < 5; round++)
+      cores.receive({
+        from: "a",
+        to: "d",
+        message: { term: 0, mark: 1, body: { $case: "rollCall", value } },
+      });
+    t.is(cores.network.filter(({ from, to }) => from === "d" && to === "b").length, 1);
+  });
+
   scene("a copy from before its first commit does not pass for a later history without a charter", (t) => {
     const cores = coresOf(abc, { needsAllFounders: false });
     cores.filter = (e) => (kindOf(e) === "appendResponse" ? undefined : e);

@@ -14,9 +14,14 @@ export class RunningCores extends Cores {
   constructor(ids, options = {}, Core = RaftCore) {
     const disks = {};
     super(
-      (given, random, ...rest) => {
-        const { number = 0, ...disk } = disks[given.id] ?? {};
-        return new Core({ ...given, ...disk }, random.fork(`disk ${number}`), ...rest);
+      (given, random, recovered, now) => {
+        const { number = 0, configuration = recovered.configuration, ...disk } = disks[given.id] ?? {};
+        return new Core(
+          { ...given, ...disk },
+          random.fork(`disk ${number}`),
+          { ...recovered, configuration },
+          now,
+        );
       },
       ids,
       options,
