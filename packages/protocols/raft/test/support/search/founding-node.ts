@@ -16,12 +16,14 @@ export class FoundingNode extends CheckedNode {
   /** The charter at the last check, and whether the current step has brought a leader's message. */
   held = undefined;
   isLed = false;
+  /** The ids of the charters that this process has given up. */
+  givenUp = [];
   /** Checked at the next message, because a walk cannot report an error of its first state. */
   hasBegunOpen = false;
 
   restart() {
     super.restart();
-    Object.assign(this, { calls: [], agreedAfter: undefined, held: this.core.s.charter });
+    Object.assign(this, { calls: [], givenUp: [], agreedAfter: undefined, held: this.core.s.charter });
     const { held } = this;
     this.hasBegunOpen = held?.isOpen === true && this.log().length === 0 && !this.mayBeOpen(held);
   }
@@ -37,13 +39,20 @@ export class FoundingNode extends CheckedNode {
     const { $case, value } = message.body ?? {};
     demand(!this.hasBegunOpen, "a new folder has an open charter");
     if ($case === "rollCall") this.calls.push({ from, ...message, ...value });
-    this.isLed = $case === undefined || $case === "heartbeat" || $case === "appendRequest";
+    // Only a leader's introduction has a charter.
+    const isOffered = message.introduction?.charter !== undefined;
+    this.isLed = isOffered || $case === undefined || $case === "heartbeat" || $case === "appendRequest";
     super.receive(from, message);
   }
 
   step(input) {
     super.step(input);
     this.isLed = false;
+  }
+
+  /** One write may store a promise and its end, and a leader may bring that charter again before the answer leaves. */
+  checkPromise(charter, stored) {
+    if (!this.givenUp.includes(charter.groupId)) super.checkPromise(charter, stored);
   }
 
   perform(effect) {
@@ -75,6 +84,7 @@ export class FoundingNode extends CheckedNode {
         !before.charter.configuration.voters.some(({ mark }) => mark === this.mark),
         "a folder gives up the charter that lists it",
       );
+    if (!isSame && before !== undefined) this.givenUp = [...this.givenUp, before.charter.groupId];
     if (held === undefined) return;
     const isPassedOn = this.calls.some(({ charter }) => charter?.groupId === held.charter.groupId);
     const { charter } = held;
