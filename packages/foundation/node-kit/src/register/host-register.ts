@@ -5,7 +5,7 @@ import { errorText, StoppedError } from "../errors.ts";
 import type { EnteringGroup, GroupRegister, Registration } from "../host/group-register.ts";
 import type { Host } from "../host/host.ts";
 import { jsonCodec } from "../wire/json.ts";
-import { type Call, RegisterCore } from "./core.ts";
+import { type Call, type Entry, RegisterCore } from "./core.ts";
 import { groupsOnDisk } from "./groups-on-disk.ts";
 import { isWellFormed, type RegisterMessage } from "./messages.ts";
 import { type Change, Stored } from "./stored.ts";
@@ -17,37 +17,28 @@ interface ChangeJournal extends AsyncDisposable {
   append(changes: readonly Change[], state: Stored): Promise<void>;
 }
 
-export interface RegisterParts<Room> {
-  /** The hosts that a founding asks, as they are now. The list may contain this host. */
-  readonly peers: () => readonly NodeId[];
-  /** `openCompactingJournal` of `@coterie/storage`, on which this package does not depend. */
-  readonly openJournal: (
-    disk: Disk,
-    options: ReturnType<typeof journalOptions> & { readonly room: Room | undefined },
-  ) => Promise<{ readonly journal: ChangeJournal; readonly found: readonly Change[] }>;
-  /** `diskRoomOf` of `@coterie/storage`. */
-  readonly roomOf: (host: Host) => Room | undefined;
-  /** Default: 250,000. */
-  readonly destroyedMax?: number;
-}
-
-function journalOptions(host: Host): {
+interface JournalOptions<Room> {
   readonly folder: string;
   readonly codec: Codec<Change>;
   readonly recordBytesMax: number;
   readonly segmentBytes: number;
   readonly healing: { readonly health: Host["health"]; readonly atOpen: "discard" };
   readonly onFailure: (error: Error) => void;
-} {
-  return {
-    folder: "register",
-    codec: jsonCodec(),
-    recordBytesMax: 96 * 1024,
-    segmentBytes: 256 * 1024,
-    // An empty register draws a new mark, and finds the groups on the disk.
-    healing: { health: host.health, atOpen: "discard" },
-    onFailure: (error) => host.fail(error),
-  };
+  readonly room: Room | undefined;
+}
+
+export interface RegisterParts<Room> {
+  /** The hosts that a founding asks, as they are now. The list may contain this host. */
+  readonly peers: () => readonly NodeId[];
+  /** `openCompactingJournal` of `@coterie/storage`, on which this package does not depend. */
+  readonly openJournal: (
+    disk: Disk,
+    options: JournalOptions<Room>,
+  ) => Promise<{ readonly journal: ChangeJournal; readonly found: readonly Change[] }>;
+  /** `diskRoomOf` of `@coterie/storage`. */
+  readonly roomOf: (host: Host) => Room | undefined;
+  /** Default: 250,000. */
+  readonly destroyedMax?: number;
 }
 
 interface Running {
@@ -83,61 +74,34 @@ export class HostRegister<Room = unknown> implements GroupRegister, AsyncDisposa
     });
   }
 
-  async enter(name: string, group: EnteringGroup): Promise<Registration> {
-    const { core, driver } = await this.#start();
-    const entry = core.enter(name, group);
-    let isOpen = true;
-    const change = (act: () => void): void => {
-      if (isOpen) act();
-      driver.touch();
-    };
-    await this.#durable(core, driver);
-    return {
-      mark: entry.mark,
-      recorded: entry.recorded,
-      isReplaced: (mark) => core.isReplaced(mark),
-      get awaited() {
-        return core.awaited(entry);
-      },
-      noteMembers: (ids) => change(() => core.noteMembers(entry, ids)),
-      askPeers: (voters, done) => change(() => core.askPeers(entry, voters, done)),
-      stopAsking: () => change(() => core.stopAsking(entry)),
-      keepRecord: (voters, { asksPeers }) => change(() => core.keepRecord(entry, voters, asksPeers)),
-      [Symbol.dispose]() {
-        change(() => core.leave(entry));
-        isOpen = false;
-      },
-    };
+  enter(name: string, group: EnteringGroup): Promise<Registration> {
+    return this.#call((running) => registrationOf(running, running.core.enter(name, group)));
   }
 
-  async offer(name: string, voters: readonly NodeId[]): Promise<Pick<Registration, "mark" | "recorded">> {
-    const { core, driver } = await this.#start();
-    const offer = core.offer(name, voters);
-    await this.#durable(core, driver);
-    return offer;
+  offer(name: string, voters: readonly NodeId[]): Promise<Pick<Registration, "mark" | "recorded">> {
+    return this.#call(({ core }) => core.offer(name, voters));
   }
 
-  async list(folder: string, groups: readonly string[]): Promise<void> {
-    const { core, driver } = await this.#start();
-    core.list(folder, groups);
-    await this.#durable(core, driver);
+  list(folder: string, groups: readonly string[]): Promise<void> {
+    return this.#call(({ core }) => core.list(folder, groups));
   }
 
-  async release(name: string): Promise<void> {
-    const { core, driver } = await this.#start();
-    core.release(name);
-    await this.#durable(core, driver);
+  release(name: string): Promise<void> {
+    return this.#call(({ core }) => core.release(name));
   }
 
-  #durable(core: RegisterCore, driver: Driver): Promise<void> {
+  /** Resolves with the result of `act` once all changes so far are durable. */
+  async #call<Result>(act: (running: Running) => Result): Promise<Result> {
+    const running = await this.#start();
+    const result = act(running);
     return new Promise((resolve, reject) => {
-      driver.demandRunning();
+      running.driver.demandRunning();
       this.#rejects.add(reject);
-      core.whenDurable(() => {
+      running.core.whenDurable(() => {
         this.#rejects.delete(reject);
-        resolve();
+        resolve(result);
       });
-      driver.touch();
+      running.driver.touch();
     });
   }
 
@@ -154,7 +118,16 @@ export class HostRegister<Room = unknown> implements GroupRegister, AsyncDisposa
     const host = this.#host;
     const { id, epoch, restoredAt = 0, clock, disk } = host;
     const { peers, openJournal, roomOf, destroyedMax = 250_000 } = this.#parts;
-    const { journal, found } = await openJournal(disk, { ...journalOptions(host), room: roomOf(host) });
+    const { journal, found } = await openJournal(disk, {
+      folder: "register",
+      codec: jsonCodec(),
+      recordBytesMax: 96 * 1024,
+      segmentBytes: 256 * 1024,
+      // An empty register draws a new mark, and finds the groups on the disk.
+      healing: { health: host.health, atOpen: "discard" },
+      onFailure: (error) => host.fail(error),
+      room: roomOf(host),
+    });
     const stored = new Stored();
     for (const change of found) stored.apply(change);
     const core = new RegisterCore({
@@ -205,6 +178,30 @@ export class HostRegister<Room = unknown> implements GroupRegister, AsyncDisposa
     running?.driver[Symbol.dispose]();
     if (running) await close(running.journal);
   }
+}
+
+function registrationOf({ core, driver }: Running, entry: Entry): Registration {
+  let isOpen = true;
+  const change = (act: () => void): void => {
+    if (isOpen) act();
+    driver.touch();
+  };
+  return {
+    mark: entry.mark,
+    recorded: entry.recorded,
+    isReplaced: (mark) => core.isReplaced(mark),
+    get awaited() {
+      return core.awaited(entry);
+    },
+    noteMembers: (ids) => change(() => core.noteMembers(entry, ids)),
+    askPeers: (voters, done) => change(() => core.askPeers(entry, voters, done)),
+    stopAsking: () => change(() => core.stopAsking(entry)),
+    keepRecord: (voters, { asksPeers }) => change(() => core.keepRecord(entry, voters, asksPeers)),
+    [Symbol.dispose]() {
+      change(() => core.leave(entry));
+      isOpen = false;
+    },
+  };
 }
 
 /** A journal that has failed rejects again when it is closed. */

@@ -1,5 +1,6 @@
 import type { NodeId } from "@coterie/ports";
 import { hash as hash32 } from "../random.ts";
+import { deleteOldest } from "../values/oldest.ts";
 
 /** The marks of some hosts, at a time when none of them knew a name other than the excluded ones. */
 export interface FoundersRecord {
@@ -118,10 +119,10 @@ export class Stored {
         this.#add(change.record);
         return;
       case "recorded":
-        dropOldest(this.recorded.set(change.host, change.mark));
+        if (this.recorded.set(change.host, change.mark).size > marksMax) deleteOldest(this.recorded);
         return;
       case "replaced":
-        dropOldest(this.replaced.add(change.mark));
+        if (this.replaced.add(change.mark).size > marksMax) deleteOldest(this.replaced);
         return;
       case "unrecorded":
         this.#records = [];
@@ -172,10 +173,6 @@ export class Stored {
       if (part.push({ type: "group", name, ids }) === changesPerPart) yield part.splice(0);
     if (part.length > 0) yield part;
   }
-}
-
-function dropOldest<Key>(some: Map<Key, number> | Set<Key>): void {
-  if (some.size > marksMax) some.delete(some.keys().next().value!);
 }
 
 export function* hashChanges(type: "destroyed" | "excluded", given: Iterable<number>): Iterable<Change> {

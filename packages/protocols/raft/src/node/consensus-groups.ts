@@ -117,9 +117,6 @@ const groupsTable: OptionTable<ConsensusGroupsOptions> = {
   onUnknownGroup: { default: () => {} },
 };
 
-/** The valid option names, for `refuseUnknown`. */
-export const groupsOptionNames: object = groupsTable;
-
 /** The options of one group, except for those that all groups on a host share. */
 export type GroupOptions<Command, Result, Query, Answer> = Omit<
   ConsensusOptions<Command, Result, Query, Answer>,
