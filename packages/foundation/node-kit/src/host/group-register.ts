@@ -32,7 +32,7 @@ export interface EnteringGroup {
   readonly hasHistory: () => boolean;
 }
 
-/** An open group's entry in the register. Disposing of it ends its questions. */
+/** An open group's entry in the register. Disposing of it ends its questions, except those for the first record of a group that has begun. */
 export interface Registration extends Disposable {
   /** The mark of the host's folder, if the name was new to that folder. */
   readonly mark: number | undefined;

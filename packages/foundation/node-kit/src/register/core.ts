@@ -94,8 +94,8 @@ export class RegisterCore {
 
   leave(entry: Entry): void {
     this.stopAsking(entry);
-    if (entry.kept) this.#recorder.drop(entry.kept);
-    entry.kept = undefined;
+    // A short-lived group, such as a synod, may close before its record is written. The next group still needs that record.
+    if (entry.kept && (entry.kept.isListed || !entry.hasHistory())) this.#recorder.drop(entry.kept);
     if (this.#entries.get(entry.name) === entry) this.#entries.delete(entry.name);
   }
 

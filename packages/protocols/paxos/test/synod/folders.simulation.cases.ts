@@ -74,6 +74,30 @@ test("an agreement that all acceptors have opened needs only a majority for its 
   t.is(await s.propose("c", "blue"), "blue");
 });
 
+test("an agreement that is closed as soon as it has chosen still lets a majority begin the next one", async (t) => {
+  // A host that starts late misses the first questions for the founders' record.
+  for (const lateMs of [10, 30, 50, 120, 320])
+    for (const down of all) {
+      let name = "color";
+      const chosen = [];
+      const choose = async (host) => {
+        await using synod = await createSynod(host, { name, acceptors: all });
+        chosen.push(await synod.propose(name));
+      };
+      const world = new World({ seed: 1, nodes: all, start: (host) => void choose(host).catch(() => {}) });
+      world.crash("c");
+      await world.runFor(lateMs);
+      world.start("c");
+      await world.runFor(5_000);
+      t.deepEqual(chosen.splice(0), ["color", "color", "color"]);
+      name = "size";
+      for (const id of all) world.crash(id);
+      for (const id of all) if (id !== down) world.start(id);
+      await world.runFor(5_000);
+      t.deepEqual(chosen, ["size", "size"], `c was ${lateMs} ms late, and ${down} is down`);
+    }
+});
+
 test("a new agreement tolerates a failure again once a replaced folder has met the others", async (t) => {
   const s = await scene();
   await s.wipe("b");
