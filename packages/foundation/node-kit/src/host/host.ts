@@ -60,6 +60,8 @@ export interface Host extends AsyncDisposable {
    * silent, but may hold the cluster's data. Simulated hosts do not have this method.
    */
   foundingObstacle?(): string | undefined;
+  /** @internal A waiting group names functions and options. This replaces them with what the node's operator can do. */
+  inOperatorWords?(advice: string): string;
   /**
    * The random marks of the folders that founded this node's cluster. Nodes of one cluster have a mark in common. A cluster that
    * was restored or recovered has none in common with the original. Simulated hosts do not have this method.

@@ -11,7 +11,7 @@ import { beginsWithMajority } from "./founding.ts";
 import { awaitGoodCopy } from "./good-copy.ts";
 import type { Group } from "./groups.ts";
 import { listenOn } from "./listen.ts";
-import { warnInOperatorWords } from "./operator-words.ts";
+import { inOperatorWords } from "./operator-words.ts";
 import { recovering } from "./recovery.ts";
 
 const discarding: Marker = new Marker("cluster", "discarding");
@@ -75,7 +75,7 @@ export class RunningNode implements AsyncDisposable {
   }
 
   private constructor(host: Host, options: NodeOptions, needsAllFounders: boolean) {
-    warnInOperatorWords(host, options.command);
+    host.inOperatorWords = (advice) => inOperatorWords(advice, options.command);
     this.host = host;
     this.#needsAllFounders = needsAllFounders;
     this.#options = options;

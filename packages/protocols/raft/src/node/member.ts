@@ -425,7 +425,9 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   }
 
   inspect(): LeaderInspection {
-    const { inspection } = this.#core;
+    let { inspection } = this.#core;
+    if (inspection.obstacle !== undefined && this.#host.inOperatorWords)
+      inspection = { ...inspection, obstacle: this.#host.inOperatorWords(inspection.obstacle) };
     const isOutdated = this.#end === "failed" || (this.#end === "closed" && inspection.role === "leader");
     return isOutdated ? { ...inspection, role: "follower", leader: null } : inspection;
   }

@@ -96,6 +96,21 @@ test.serial("a follower and a leader confirm their own removal [slow]", async (t
   await until(() => all[0].put("the last", "member"));
 });
 
+test.serial(
+  "a founder that waits for the others tells /readyz which variable ends the wait [slow]",
+  async (t) => {
+    const { start } = await servers(t);
+    const urls = (await freePorts(3)).map((port) => `http://127.0.0.1:${port}`);
+    const cluster = urls.map((url, at) => `m${at}=${url}`);
+    const { address } = await start(
+      "m0",
+      `--initial-advertise-peer-urls=${urls[0]} --initial-cluster=${cluster}`,
+    );
+    const reason = await (await fetch(`http://${address}/readyz`)).text();
+    t.regex(reason, /no answer from .*COTERIE_BEGIN_WITH_MAJORITY=true/);
+  },
+);
+
 test.serial("copied directories wait for the command adopt, which their warning names [slow]", async (t) => {
   const { folder, start } = await servers(t);
   const urls = (await freePorts(3)).map((port) => `http://127.0.0.1:${port}`);

@@ -14,6 +14,7 @@ import { ClusterNode } from "./cluster-node.ts";
 import { clusterRegister } from "./founding/cluster-register.ts";
 import { type Intent, introduce, introduction } from "./founding/first-start.ts";
 import { foundOrJoin } from "./founding/found-or-join.ts";
+import { inOperatorWords } from "./founding/operator-words.ts";
 import { Origin } from "./founding/origin.ts";
 import { SeedSearch } from "./founding/seed-search.ts";
 import { DecisionLog } from "./members/decision-log.ts";
@@ -113,7 +114,9 @@ export async function startNode(
       ...{ host, membership, rpc, origin, intent, groups, hasFixedAddress },
       search: options.peerAddresses && new SeedSearch(host, options.peerAddresses),
     });
-    const logHost = withoutMemberLines(withHost(host, { register, ...(logClock && { clock: logClock }) }));
+    const logHost = withoutMemberLines(
+      withHost(host, { register, inOperatorWords, ...(logClock && { clock: logClock }) }),
+    );
     if (measure) await quotas.disk.measure();
     const raft = await damagedLogs.openAll(
       () => createRaftGroups(logHost, { ...timing, ...quotas.disk.logBounds()?.journal, ...options.journal }),

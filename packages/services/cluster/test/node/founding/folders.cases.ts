@@ -122,6 +122,20 @@ test("folders: the copy of a single node runs at once without seeds, and otherwi
   t.is(await nodes.ask("a", greeting), "hello");
 });
 
+test("folders: founders wait for one that fails during the first start, and name no option of the log", async (t) => {
+  const nodes = new Nodes("failed founder", founders);
+  const lines = [];
+  for (const id of founders) await nodes.start(id, { ...together, log: (line) => lines.push(line) });
+  await nodes.world.until(() => lines.some((line) => line.includes("begin a new cluster")), 5_000);
+  nodes.world.crash("c");
+  await nodes.world.runFor(20_000);
+  const warnings = nodes.warnings.join("\n");
+  t.regex(warnings, /no answer from .*c: start those nodes, and check their addresses\.$/m);
+  t.notRegex(warnings, /needsAllFounders/);
+  await nodes.start("c");
+  t.true(await nodes.up(...founders));
+});
+
 test("folders: a copy from before the cluster grew serves no old data, and gets its votes back", async (t) => {
   const nodes = new Nodes("old copy", founders);
   await nodes.start("a", alone);
