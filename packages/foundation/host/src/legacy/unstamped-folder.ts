@@ -1,5 +1,5 @@
 // `host/identity` as Coterie 1.x wrote it, without a stamp.
-import { utimes } from "node:fs/promises";
+import { utimesSync } from "node:fs";
 import { join } from "node:path";
 import type { Disk } from "@coterie/storage";
 import type { ClusterIdentity } from "../cluster-identity.ts";
@@ -16,9 +16,12 @@ export async function isUnstampedCopy({ born }: UnstampedOwner, birthOf: BirthOf
 }
 
 /** Makes rsync replace the lock when it writes a backup of 1.x over the folder. Only the file's owner can set its time. */
-export async function touchLock(directory: string): Promise<void> {
+export function touchLock(directory: string): void {
   const now = new Date();
-  await utimes(join(directory, "host/lock"), now, now).catch(() => {});
+  try {
+    // An asynchronous call would wait for Node's pool, which the program may have filled.
+    utimesSync(join(directory, "host/lock"), now, now);
+  } catch {}
 }
 
 /** Whether `adoptFolder` has led to the last restore. After the next start, only its marker has recorded that. */
