@@ -49,6 +49,8 @@ export function obstacleOf(host: Host, { acceptors, isBound, silent, replaced, p
   ];
   const texts = reasons.filter(([ids]) => ids.length > 0).map(([ids, text]) => text(ids.join(", ")));
   if (texts.length === 0)
-    texts.push(`Has a node proposed, and are most of the acceptors up, ${acceptors.join(", ")}?`);
+    texts.push(
+      `Has a node proposed, and are most of the acceptors up, ${acceptors.join(", ")}? If so, a lost folder may have split them: stop all, and call adoptFolder on each folder.`,
+    );
   return [...texts, host.foundingObstacle?.() ?? ""].join(" ").trim();
 }
