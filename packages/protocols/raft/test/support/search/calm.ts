@@ -50,9 +50,12 @@ const hasOtherKind = ({ id, isWitness }, views) =>
     [...voters, ...outgoing, ...learners].some((member) => member.id === id && !member.witness === isWitness),
   );
 
-function hasQuorum(views, { first }) {
+function hasQuorum(views, { first, hasty = "" }) {
   const { histories, beginnings, folders } = pastOf(views);
-  if (histories.size === 0) return folders.length === views.length && first.voters.length > 0;
+  // Founders with `needsAllFounders: false` count only each other, so they can elect a leader that cannot commit.
+  const vouching = first.voters.filter((id) => hasty.includes(id)).length;
+  const areTooFew = vouching > 0 && vouching < first.commitQuorum;
+  if (histories.size === 0) return folders.length === views.length && first.voters.length > 0 && !areTooFew;
   const [[history, committed], ...others] = histories;
   if (others.length > 0 || beginnings.some((one) => one.entry !== undefined && one.history !== history))
     return false;
