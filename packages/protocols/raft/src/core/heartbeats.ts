@@ -52,7 +52,7 @@ export function nextHeartbeat({ now, options }: ReplicationState): number {
 
 /** The list of first members, for a follower that may hold no entry of this leader's log. */
 export function firstMembersFor(s: ReplicationState, peer: NodeId, { state }: Progress): string | undefined {
-  return state === "probe" || s.disagreeing.has(peer) ? s.members.configuration.firstMembers : undefined;
+  return state !== "replicate" || s.disagreeing.has(peer) ? s.members.configuration.firstMembers : undefined;
 }
 
 /** Whether a follower's log is known to be equal to the leader's. */

@@ -20,11 +20,6 @@ export function timeoutFor(s: ReplicationState, peer: NodeId): number {
   return s.options.links?.timeoutMs(peer, msMin, s.now) ?? msMin;
 }
 
-/** How long the most distant voter may be silent. */
-export function longestTimeout(s: ReplicationState): number {
-  return Math.max(shortestTimeout(s), ...s.members.voters.map((voter) => timeoutFor(s, voter)));
-}
-
 /** How long an election may take. A follower judges this by its leader's distance, so that a distant voter delays no failover. */
 export function electionMs(s: ReplicationState): number {
   const roundTripMs =

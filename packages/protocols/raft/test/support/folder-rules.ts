@@ -271,7 +271,7 @@ export function testFolderRules(name, Core) {
     const cores = group().put("a", "1");
     cores.replaceDisk("c");
     cores.filter = (e) => (e.from === "c" ? undefined : e);
-    t.like(cores.run(300).get("c").is, { leader: "a", lostDiskSeenBy: ["a"] });
+    t.like(cores.run(300).get("c").is, { leader: "a", lostDiskSeenBy: ["c"] });
   });
 
   scene("an emptied voter without voters is not ready while the log has no configuration", (t) => {
@@ -315,6 +315,30 @@ export function testFolderRules(name, Core) {
     t.deepEqual(logs(cores), Array(3).fill(commands(leader).join()));
   });
 
+  scene("an adoption does not let a log without an id replace one that has committed", (t) => {
+    const cores = coresOf(abc, { needsAllFounders: false });
+    cores.filter = (e) => (kindOf(e) === "appendResponse" ? undefined : e);
+    const backup = cores.start().put("a", "1", "2", "3").backup("c");
+    cores.filter = (e) => e;
+    cores.drop();
+    for (const id of abc) cores.replaceDisk(id, { needsAllFounders: true });
+    cores.put(cores.run(5_000).leader.id, "kept").restore("c", backup, true);
+    t.is(cores.adopt("a", "b").run(5_000).leader, undefined);
+    t.regex(cores.get("a").is.obstacle, /c is a copy from another history/);
+    cores.replaceDisk("c", { needsAllFounders: true });
+    t.deepEqual(logs(cores.run(5_000)), ["kept", "kept", "kept"]);
+  });
+
+  scene("a removed founder that returns empty as a learner reports no lost disk", (t) => {
+    const cores = group();
+    const change = (learners) =>
+      cores.get("a").core.changeMembers({ voters: voters("a", "b"), learners }, cores.now);
+    change([]);
+    cores.run(500).replaceDisk("c");
+    change(voters("c"));
+    t.deepEqual([cores.run(2_000).notices("c"), waiting(cores)], [[], []]);
+  });
+
   scene("a copy without an id follows no leader that has not introduced itself", (t) => {
     const cores = coresOf(abc, { needsAllFounders: false });
     cores.filter = (e) => (kindOf(e) === "appendResponse" ? undefined : e);
@@ -324,6 +348,7 @@ export function testFolderRules(name, Core) {
     cores.filter = (e) => e;
     const heartbeat = cores.run(500).sent.findLast((e) => e.to === "c" && kindOf(e) === "heartbeat");
     cores.restore("c", backup);
+    t.false(cores.get("c").core.acceptsSnapshot({ ...cores.leader.core.history, hasState: true }));
     cores.receive(heartbeat);
     t.deepEqual([cores.get("c").is.historyId, kindOf(cores.network.at(-1))], [undefined, "rollCall"]);
   });

@@ -42,7 +42,7 @@ export function objectionOf(
 
 /** Logs can be compared if they are of one history, or if an adoption has led from one to the other. */
 function isRelated(s: ReplicationState, { groupId, charter }: Report): boolean {
-  if (groupId === undefined || logIdOf(s) === undefined) return true;
+  if (groupId === undefined || logIdOf(s) === undefined) return groupId === logIdOf(s);
   const own = [logIdOf(s), s.charter?.charter?.adoption?.parent];
   return own.includes(groupId) || own.includes(charter?.adoption?.parent ?? groupId);
 }
@@ -87,9 +87,9 @@ export function followAdoption(s: ReplicationState, { groupId, introduction }: L
   if (s.folder.isAdopted && offered?.adoption && offered.adoption.parent === s.groupId)
     holdCharter(s, { charter: offered, isPromised: true, isOpen: true });
   if (s.charter?.charter?.groupId !== groupId) return;
-  // Unless both logs have an id, equal indexes and terms do not show that the entries are equal.
+  // In logs without an id, equal indexes and terms do not show that the entries are equal.
   const { adoption } = s.charter.charter;
-  if (s.commit === 0 && adoption && (adoption.parent === undefined || logIdOf(s) === undefined)) dropLog(s);
+  if (s.commit === 0 && adoption && adoption.parent === undefined) dropLog(s);
   enterHistory(s, groupId);
 }
 

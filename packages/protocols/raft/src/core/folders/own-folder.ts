@@ -64,13 +64,9 @@ export function noteListing(s: ReplicationState, from: NodeId, introduction: Int
   if (log.lastIndex > 0 || (toVoter ? isOwn : !added)) return;
   // The entries on their way begin with a configuration without marks, which must not count this folder.
   if (folder.isOriginal) changeFolder(s, { isOriginal: false });
-  if (toVoter) noteLostDisk(s, from);
-}
-
-function noteLostDisk(s: ReplicationState, from: NodeId): void {
-  if (s.lostDiskSeenBy.includes(from)) return;
-  s.lostDiskSeenBy = [...s.lostDiskSeenBy, from];
-  if (!s.folder.isCopy) s.ask({ type: "notice", what: "lost-disk", peer: from });
+  if (!toVoter || s.lostDiskSeenBy.includes(from)) return;
+  s.lostDiskSeenBy = [...s.lostDiskSeenBy.filter((id) => id !== s.id), from];
+  if (!folder.isCopy) s.ask({ type: "notice", what: "lost-disk", peer: from });
 }
 
 /** Keeps `lostDiskSeenBy` set from the first sign that this voter's folder is unlisted until its vote is committed. */
@@ -78,9 +74,8 @@ export function watchOwnVote(s: ReplicationState): void {
   const { id, members, folder, log, commit } = s;
   const isListed = members.lists(id, folder) && members.markOf(id) !== anyFolder;
   if (!isListed && members.isVoter(id)) {
-    if (s.lostDiskSeenBy.length > 0) return;
-    if (log.lastIndex > 0) s.lostDiskSeenBy = isOnlyVoter(s) ? [id] : votersExcept(members, id);
-    else if (s.leader !== null) noteLostDisk(s, s.leader);
+    if (s.lostDiskSeenBy.length === 0 && (log.lastIndex > 0 || s.leader !== null))
+      s.lostDiskSeenBy = isOnlyVoter(s) || log.lastIndex === 0 ? [id] : votersExcept(members, id);
     return;
   }
   if (s.lostDiskSeenBy.length === 0 && !folder.isCopy) return;

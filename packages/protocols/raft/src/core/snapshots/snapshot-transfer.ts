@@ -33,6 +33,8 @@ export function acceptsSnapshot(
 ): boolean {
   if (hasState === s.options.isWitness || hasOtherGroupId(s, groupId) || hasRivalEntries(s, groupId))
     return false;
+  // The leader's introduction must first show whether these entries can stay.
+  if (s.hasNamelessLog && groupId !== undefined) return false;
   if (firstMembers === undefined) return true;
   const isBeforeRecovery = recoveredIn(firstMembers) < recoveredIn(s.members.configuration.firstMembers);
   return !isBeforeRecovery && !hasOtherFirstMembers(s, firstMembers);
