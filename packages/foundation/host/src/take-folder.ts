@@ -37,7 +37,7 @@ export async function takeFolder(
       if (!isDiskFull(error)) throw error;
       return withReserve(disk, () => raiseFormat({ disk }));
     });
-    await touchLock(directory);
+    touchLock(directory);
     return lock;
   } catch (error) {
     await lock[Symbol.asyncDispose]();
