@@ -329,6 +329,16 @@ export function testFolderRules(name, Core) {
     t.deepEqual(logs(cores.run(5_000)), ["kept", "kept", "kept"]);
   });
 
+  scene("an empty folder takes a snapshot only from the history that it has stored", (t) => {
+    const cores = group().put("a", "1");
+    cores.replaceDisk("c");
+    cores.filter = (e) => (e.from === "c" ? undefined : e);
+    const { core } = cores.run(300).get("c");
+    const { history } = cores.get("a").core;
+    const accepts = (groupId) => core.acceptsSnapshot({ ...history, groupId, hasState: true });
+    t.deepEqual([accepts(history.groupId), accepts(7)], [true, false]);
+  });
+
   scene("a removed founder that returns empty as a learner reports no lost disk", (t) => {
     const cores = group();
     const change = (learners) =>

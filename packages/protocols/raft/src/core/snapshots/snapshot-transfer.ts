@@ -35,6 +35,9 @@ export function acceptsSnapshot(
     return false;
   // The leader's introduction must first show whether these entries can stay.
   if (s.hasNamelessLog && groupId !== undefined) return false;
+  // After a crash, the snapshot would count as part of the history that the disk names.
+  const isUnsure = s.groupId !== undefined && (s.groupId !== groupId || !s.persistence.stateIsDurable);
+  if (s.log.lastIndex === 0 && isUnsure) return false;
   if (firstMembers === undefined) return true;
   const isBeforeRecovery = recoveredIn(firstMembers) < recoveredIn(s.members.configuration.firstMembers);
   return !isBeforeRecovery && !hasOtherFirstMembers(s, firstMembers);
