@@ -163,6 +163,7 @@ interface Suspicion {
 interface Stored {
   /** Highest index that is durable and still part of the log. */
   readonly stable: number;
+  readonly stateIsDurable: boolean;
   compacted: Position | null;
   stateChanged(): void;
   stateNoted?(): void;
