@@ -1,5 +1,6 @@
 import { Members } from "@coterie/log-engine";
 import test from "ava";
+import { withRecovery } from "../../src/core/fingerprint.ts";
 import { judgeDisagreement } from "../../src/core/membership/disagreement.ts";
 import { voters } from "../support/running-cores.ts";
 
@@ -25,6 +26,13 @@ const rows = [
   ["refusal", { isInUse: true, lastIndex: 0 }, true],
   ["refusal", { isInUse: true, lastIndex: 0, voting: "ac" }, false],
 ];
+
+test("a leader that knows nothing of a recovery does not stop its survivor", (t) => {
+  const firstMembers = withRecovery(same, 2 ** 20);
+  const members = new Members(0, { voters: voters("a"), outgoing: [], learners: [], firstMembers });
+  const message = { from: "b", kind: "leader", there: same, introduction: { toVoter: true } };
+  t.false(judgeDisagreement({ id: "a", members, leader: "a" }, message).stops);
+});
 
 test("a member stops for another group only if it belongs there too and has no leader, or cannot be elected", (t) => {
   for (const row of rows) {

@@ -1,6 +1,6 @@
 import type { NodeId } from "@coterie/host";
 import { Configuration, EntryKind, votersExcept } from "@coterie/log-engine";
-import { type Charter, Standing } from "../../gen/leader.ts";
+import { type Adoption, type Charter, Standing } from "../../gen/leader.ts";
 import type { LeaderMessage, ReplicationState } from "../replication-state.ts";
 import { draftCharter, dropLog, holdCharter, logIdOf, membersOf } from "./charter.ts";
 import type { Report } from "./folder-state.ts";
@@ -37,12 +37,15 @@ export function objectionOf(
   if (s.members.isWitness(id)) return undefined;
   const { index, term } = s.log.last;
   const lead = report.lastTerm - term || report.lastIndex - index;
+  // A log without an id may be from a lost history, so it never replaces one with an id.
+  if (report.groupId !== undefined && logIdOf(s) === undefined) return "later-log";
+  if (report.groupId === undefined && logIdOf(s) !== undefined) return lead > 0 ? "other-history" : undefined;
   return lead > 0 || (lead === 0 && id < s.id) ? "later-log" : undefined;
 }
 
 /** Logs can be compared if they are of one history, or if an adoption has led from one to the other. */
 function isRelated(s: ReplicationState, { groupId, charter }: Report): boolean {
-  if (groupId === undefined || logIdOf(s) === undefined) return groupId === logIdOf(s);
+  if (groupId === undefined || logIdOf(s) === undefined) return true;
   const own = [logIdOf(s), s.charter?.charter?.adoption?.parent];
   return own.includes(groupId) || own.includes(charter?.adoption?.parent ?? groupId);
 }
@@ -58,7 +61,8 @@ export function draftAdoption(s: ReplicationState): Charter | undefined {
   if (members.isRenewing) Object.assign(configuration, { outgoing: [], outgoingCommitQuorum: undefined });
   if (configuration.outgoing.length === 0) configuration.renews = members.changedAt;
   const term = skipTerms(s, Math.max(s.term, ...others.map((id) => reportOf(id).term)));
-  return { ...draft, adoption: { parent: logIdOf(s), by: s.id, term } };
+  const { index: lastIndex, term: lastTerm } = s.log.last;
+  return { ...draft, adoption: { parent: logIdOf(s), by: s.id, term, lastIndex, lastTerm } };
 }
 
 /** The adoption that this folder has drafted, until its configuration is in the log. */
@@ -84,13 +88,21 @@ export function completeAdoption(s: ReplicationState, charter: Charter): void {
 export function followAdoption(s: ReplicationState, { groupId, introduction }: LeaderMessage<unknown>): void {
   if (groupId === undefined || groupId === logIdOf(s) || s.log.lastIndex === 0) return;
   const offered = introduction?.charter;
-  if (s.folder.isAdopted && offered?.adoption && offered.adoption.parent === s.groupId)
+  if (s.folder.isAdopted && offered?.adoption && continuesOwnLog(s, offered.adoption))
     holdCharter(s, { charter: offered, isPromised: true, isOpen: true });
   if (s.charter?.charter?.groupId !== groupId) return;
-  // In logs without an id, equal indexes and terms do not show that the entries are equal.
+  // Unless both logs have an id, equal indexes and terms do not show that the entries are equal.
   const { adoption } = s.charter.charter;
-  if (s.commit === 0 && adoption && adoption.parent === undefined) dropLog(s);
+  if (s.commit === 0 && adoption && (adoption.parent === undefined || logIdOf(s) === undefined)) dropLog(s);
   enterHistory(s, groupId);
+}
+
+/** A learner may have committed entries that the adopted voters lack. It then stays in the former history. */
+function continuesOwnLog(
+  { groupId, commit, log }: ReplicationState,
+  { parent, lastIndex, lastTerm }: Adoption,
+): boolean {
+  return parent === groupId && commit <= lastIndex && log.term(commit)! <= lastTerm;
 }
 
 /** Whether the sender's folder is one of those with which this member was adopted. */

@@ -2,7 +2,7 @@ import type { NodeId } from "@coterie/host";
 import { tally } from "@coterie/log-engine";
 import type { Introduction } from "../../gen/leader.ts";
 import { isRival } from "../../legacy/continuation.ts";
-import { foundersIn } from "../fingerprint.ts";
+import { foundersIn, recoveredIn } from "../fingerprint.ts";
 import { hasOtherGroupId, logIdOf } from "../folders/charter.ts";
 import type { LeaderMessage, ReplicationState } from "../replication-state.ts";
 import { hasOtherFirstMembers, isOnlyVoter } from "./first-members.ts";
@@ -71,7 +71,12 @@ export function judgeDisagreement(
   const isAlone = leader === null || isOnlyVoter(s);
   if (kind === "leader") {
     const { toVoter = false, added = false } = introduction ?? {};
-    return { ...founders, stops: isAlone && (toVoter || (added && !members.lists(id, s.folder))) };
+    // The operator has chosen a recovered folder over all that know nothing of that recovery.
+    const isChosen = recoveredIn(here) > recoveredIn(there);
+    return {
+      ...founders,
+      stops: isAlone && !isChosen && (toVoter || (added && !members.lists(id, s.folder))),
+    };
   }
   // Voters with the same founders may be copies from an earlier history, which must give way themselves.
   const isOfOptions = kind === "refusal" && founders.here !== founders.there;
