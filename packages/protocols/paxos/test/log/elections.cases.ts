@@ -132,6 +132,24 @@ test("a ballot follows the latest one that any answer has named, also a late ans
   t.is(ballotOf(candidate(cores, "a").is.term).number, 8);
 });
 
+test("a lender whose snapshot ends at the entry in which the logs differ sends that snapshot", (t) => {
+  const cores = new Cores(ids);
+  const { term } = cores.elect("a").is;
+  cores.propose("a", "1");
+  cores.settle();
+  cores.timeout("a");
+  cores.settle();
+  cores.takeSnapshot("b");
+  const b = cores.get("b");
+  b.core.compact(2);
+  const hear = ($case, value) =>
+    b.core.receive("c", { term: 2 * term, transferTerm: 2 * term, body: { $case, value } }, cores.now);
+  hear("prepare", { transfer: true });
+  cores.drain("b");
+  hear("borrow", { prevIndex: b.is.log.base.index, prevTerm: 1 });
+  t.like(b.core.drain(), [{ type: "transfer", to: "c" }]);
+});
+
 test("a repeated loan begins no second chain of requests", (t) => {
   const cores = new Cores(ids, { messageBytesMax: 1 });
   cores.remember("b", [65_793, 66_049, 66_305]);

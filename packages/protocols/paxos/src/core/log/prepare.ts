@@ -122,8 +122,8 @@ export function remindVoters(s: State): void {
 export function onBorrow(s: State, from: NodeId, { prevIndex, prevTerm }: Borrow): void {
   if (!hasVotedFor(s, from) || s.leader !== null || s.options.isWitness) return;
   if (s.log.term(prevIndex) === prevTerm) return s.lendTo(from, prevIndex + 1);
-  // Compacted entries are only available as a snapshot.
-  if (prevIndex < s.log.base.index) return s.ask({ type: "transfer", to: from });
+  // Compacted entries are only available as a snapshot. That includes the one at which the logs differ.
+  if (prevIndex <= s.log.base.index) return s.ask({ type: "transfer", to: from });
   const index = s.log.latestNotAfter(prevIndex, prevTerm);
   s.send(from, { $case: "lend", value: { prevIndex: index, prevTerm: s.log.term(index)!, entries: [] } });
 }
