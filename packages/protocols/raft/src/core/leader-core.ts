@@ -242,7 +242,7 @@ export abstract class LeaderCore<
       isInUse: standing === Standing.IN_USE,
       introduction,
     });
-    if (kind === "refusal") s.disagreeing.set(from, s.now);
+    if (kind === "refusal") s.disagreeing.set(from, { at: s.now, mark: message.mark });
     const refusal = asks || kind === "leader" ? report(s, false) : here && this.refusal(body, here);
     if (refusal) s.send(from, refusal);
     // Adopted folders enter their new history one after the other, which is no reason for a warning.
@@ -430,7 +430,7 @@ export abstract class LeaderCore<
 
   /** When a node has last refused this member, because it has another group of this name. */
   refusedAt(id: NodeId): number | undefined {
-    return this.s.disagreeing.get(id);
+    return this.s.disagreeing.get(id)?.at;
   }
 
   membersAt(index: number): Members {

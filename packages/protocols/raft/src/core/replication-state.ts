@@ -236,7 +236,7 @@ export abstract class ReplicationState {
   /** The voters' responses. */
   readonly votes: Map<NodeId, boolean> = new Map();
   /** The nodes that have refused this member because they have another group, and when they last did. */
-  readonly disagreeing: Map<NodeId, number> = new Map();
+  readonly disagreeing: Map<NodeId, { readonly at: number; readonly mark: number | undefined }> = new Map();
   /** Whether the leader asked this node to campaign. */
   transfer = false;
   /** The term of the last leader that asked this node to campaign. */
@@ -312,7 +312,10 @@ export abstract class ReplicationState {
     this.log = recovered.log;
     this.history = new MembersHistory(new Members(recovered.configurationIndex, recovered.configuration));
     this.folder = options.marksFolder ? openFolder(options, random, recovered, stored) : plainFolder;
-    const listedId = groupIdIn(withoutRecovery(recovered.configuration.firstMembers));
+    // A node that was added has the list only in its log.
+    const latest = recovered.configurations.at(-1);
+    const { firstMembers } = latest ? Configuration.decode(latest.data) : recovered.configuration;
+    const listedId = groupIdIn(withoutRecovery(firstMembers));
     this.groupId =
       (stored.term > 0 && !stored.folder && options.marksFolder ? listedId : undefined) ?? stored.groupId;
     this.charter = stored.charter;

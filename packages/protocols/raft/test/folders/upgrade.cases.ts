@@ -2,6 +2,7 @@
 import { Configuration, EntryKind } from "@coterie/log-engine";
 import test from "ava";
 import { HardState } from "../../src/gen/leader.ts";
+import { earlierId } from "../../src/legacy/birth.ts";
 import { commands } from "../support/cores.ts";
 import { RunningCores, voters } from "../support/running-cores.ts";
 import { entry } from "../support/single-messages.ts";
@@ -29,6 +30,14 @@ function upgraded(births) {
 const marks = (cores) => abc.map((id) => cores.leader.is.members.markOf(id));
 
 const markOf = (cores, id) => cores.get(id).is.folder.mark;
+
+test("a node that a single founder has added is of that founder's history, also before it has a leader", (t) => {
+  const cores = upgraded({});
+  const configuration = { voters: voters("a", "b"), outgoing: [], learners: [], firstMembers: "a" };
+  const data = Configuration.encode(configuration).finish();
+  store(cores, "b", {}, [entry(1, 1), entry(2, 1, { kind: EntryKind.CONFIGURATION, data })]);
+  t.is(cores.get("b").is.historyId, earlierId);
+});
 
 test("confirmed folders keep their votes, and a voter that is down holds up no other", (t) => {
   const cores = upgraded({ b: null });

@@ -31,7 +31,25 @@ test("a leader that knows nothing of a recovery does not stop its survivor", (t)
   const firstMembers = withRecovery(same, 2 ** 20);
   const members = new Members(0, { voters: voters("a"), outgoing: [], learners: [], firstMembers });
   const message = { from: "b", kind: "leader", there: same, introduction: { toVoter: true } };
-  t.false(judgeDisagreement({ id: "a", members, leader: "a" }, message).stops);
+  t.false(judgeDisagreement({ id: "a", members, leader: "a", folder: {} }, message).stops);
+});
+
+test("only a leader that has heard an adopted folder stops it", (t) => {
+  const members = new Members(0, {
+    voters: voters(..."abc"),
+    outgoing: [],
+    learners: [],
+    firstMembers: same,
+  });
+  const member = { id: "a", members, leader: null, folder: { isAdopted: true, mark: 7 } };
+  const stops = (refusedBy) =>
+    judgeDisagreement(member, {
+      from: "b",
+      kind: "leader",
+      there: same,
+      introduction: { toVoter: true, refusedBy },
+    }).stops;
+  t.deepEqual([undefined, 6, 7].map(stops), [false, false, true]);
 });
 
 test("a member stops for another group only if it belongs there too and has no leader, or cannot be elected", (t) => {
@@ -52,7 +70,7 @@ test("a member stops for another group only if it belongs there too and has no l
       firstMembers: same,
     });
     const disagreeing = new Map([...refusedBy].map((id) => [id, 0]));
-    const member = { id: "a", members, disagreeing, leader, log: { lastIndex } };
+    const member = { id: "a", members, disagreeing, leader, folder: {}, log: { lastIndex } };
     t.deepEqual(
       judgeDisagreement(member, { from: "b", kind, there: other, isInUse, introduction }),
       { here: same, there: other, stops },

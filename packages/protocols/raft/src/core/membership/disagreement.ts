@@ -70,9 +70,10 @@ export function judgeDisagreement(
   const founders = { here: foundersIn(here ?? there) ?? "", there: foundersIn(there ?? here) ?? "" };
   const isAlone = leader === null || isOnlyVoter(s);
   if (kind === "leader") {
-    const { toVoter = false, added = false } = introduction ?? {};
-    // The operator has chosen a recovered folder over all that know nothing of that recovery.
-    const isChosen = recoveredIn(here) > recoveredIn(there);
+    const { toVoter = false, added = false, refusedBy } = introduction ?? {};
+    // The operator has chosen a recovered folder over all that know nothing of that recovery, and an adopted one over lost ones.
+    const mayBeLate = s.folder.isAdopted && refusedBy !== s.folder.mark;
+    const isChosen = mayBeLate || recoveredIn(here) > recoveredIn(there);
     return {
       ...founders,
       stops: isAlone && !isChosen && (toVoter || (added && !members.lists(id, s.folder))),

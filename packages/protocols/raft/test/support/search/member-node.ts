@@ -31,6 +31,7 @@ export class MemberNode extends SearchedNode {
   applied = [];
   /** The members that are waiting for a snapshot. */
   transfers = [];
+  postponed = [];
   /** The remaining fields are the past, which only the checks use. The last views of this node's earlier folders. */
   former = [];
   /** For each term that this folder has led: its first log. */
@@ -58,6 +59,7 @@ export class MemberNode extends SearchedNode {
     const recovered = recovery.finish(snapshot?.meta ?? logStart, configuration, configurationIndex);
     this.applied = snapshot?.entries ?? [];
     this.transfers = [];
+    this.postponed = [];
     const times = { electionTimeoutMs, heartbeatIntervalMs: electionTimeoutMs / 2, leaseReads: false };
     const options = {
       ...defaultLeaderOptions,
@@ -174,12 +176,17 @@ export class MemberNode extends SearchedNode {
         return core.fetched(effect, this.fetch(effect), now);
       case "apply":
         this.applied = [...this.applied, ...effect.entries.map(nameOf)];
-        return core.applied(effect.entries.at(-1).index);
+        core.applied(effect.entries.at(-1).index);
+        for (const transfer of this.postponed.splice(0)) this.sendSnapshot(transfer);
+        return;
       case "restore":
         this.reach("snapshot replaces a log");
         this.applied = this.snapshot.entries;
         return core.applied(effect.meta.index);
       case "transfer":
+        // As in a node, the state is copied only after the slice of the same drain.
+        if (this.applied.length < core.s.lastApplied.index && !this.snapshot)
+          return this.postponed.push(effect);
         return this.sendSnapshot(effect);
       case "read-ready":
         this.reads = [...this.reads, effect.index];
