@@ -343,7 +343,7 @@ export function testFolderRules(name, Core) {
     t.true(cores.effects("b", "disagreement").at(-1).stops);
   });
 
-  scene("an empty folder takes a snapshot only from the history that it has stored", (t) => {
+  scene("a folder takes a snapshot only from the history that it has stored", (t) => {
     const cores = group().put("a", "1");
     cores.replaceDisk("c");
     cores.filter = (e) => (e.from === "c" ? undefined : e);
@@ -351,6 +351,7 @@ export function testFolderRules(name, Core) {
     const { history } = cores.get("a").core;
     const accepts = (groupId) => core.acceptsSnapshot({ ...history, groupId, hasState: true });
     t.deepEqual([accepts(history.groupId), accepts(7)], [true, false]);
+    t.false(cores.get("b").core.acceptsSnapshot({ ...history, groupId: undefined, hasState: true }));
   });
 
   scene("a removed founder that returns empty as a learner reports no lost disk", (t) => {

@@ -1,7 +1,7 @@
 import type { NodeId } from "@coterie/host";
 import { Members, type SnapshotMeta, type SnapshotOrigin } from "@coterie/log-engine";
 import { recoveredIn } from "../fingerprint.ts";
-import { hasOtherGroupId, hasRivalEntries } from "../folders/charter.ts";
+import { hasOtherGroupId, hasRivalEntries, logIdOf } from "../folders/charter.ts";
 import { becomeFollower } from "../leadership.ts";
 import { hasOtherFirstMembers } from "../membership/first-members.ts";
 import type { Progress } from "../replication/progress.ts";
@@ -35,6 +35,8 @@ export function acceptsSnapshot(
     return false;
   // The leader's introduction must first show whether these entries can stay.
   if (s.hasNamelessLog && groupId !== undefined) return false;
+  // A sender with this member's charter names it.
+  if (groupId === undefined && s.charter !== undefined && logIdOf(s) !== undefined) return false;
   // After a crash, the snapshot would count as part of the history that the disk names.
   const isUnsure = s.groupId !== undefined && (s.groupId !== groupId || !s.persistence.stateIsDurable);
   if (s.log.lastIndex === 0 && isUnsure) return false;
