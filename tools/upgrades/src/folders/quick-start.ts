@@ -11,6 +11,9 @@ import type { Protocol } from "./member.ts";
 
 const factories: Record<Protocol, string> = { raft: "createRaft", paxos: "createPaxos", zab: "createZab" };
 
+/** nx forces colors, in which the counts would not be found. */
+const plainEnv = { ...env, FORCE_COLOR: "0" };
+
 export async function quickStart(protocol: Protocol, label: string): Promise<void> {
   const firstPort = await freePortRange(3);
   const readme = readFileSync(join(checkouts.today, "README.md"), "utf8")
@@ -33,7 +36,7 @@ export async function quickStart(protocol: Protocol, label: string): Promise<voi
   const run = (node: number): void => {
     const log = openSync(logOf(node), "a");
     const args = ["--conditions=@coterie/source", ...commands[node]!];
-    running.set(node, spawn(process.execPath, args, { cwd, env, stdio: ["ignore", log, log] }));
+    running.set(node, spawn(process.execPath, args, { cwd, env: plainEnv, stdio: ["ignore", log, log] }));
   };
   const kill = async (some: readonly number[]): Promise<void> => {
     for (const node of some) if (running.get(node)?.kill("SIGKILL")) await once(running.get(node)!, "exit");
