@@ -91,7 +91,14 @@ export class ReplacedNode extends CalledNode {
         ...this.former,
         { ...before, former: [], committed: [], applied: [], commitIndex: 0, toJSON: undefined },
       ];
-      Object.assign(this, { led: [], began: [], hasDroppedLog: false, isOriginal: false, kind: "empty" });
+      Object.assign(this, {
+        led: [],
+        began: [],
+        committed: [],
+        hasDroppedLog: false,
+        isOriginal: false,
+        kind: "empty",
+      });
     }
     if (this.setup.copiesEachWrite) this.backUp();
     const end = endOf(this.stored());
