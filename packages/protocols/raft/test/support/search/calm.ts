@@ -34,6 +34,13 @@ export function checkCalm(scene, setup, reach) {
   }
   for (let round = 0; round < roundsMax && !isWhole(views()); round++) {
     playRound(scene, ids, round);
+    // No node can tell the history of a copy from before its first commit.
+    for (const { id, isNameless } of views())
+      if (
+        isNameless &&
+        views().some(({ obstacle }) => obstacle?.includes(`${id} is a copy from another history`))
+      )
+        replace(id, "empty joiner");
     checkMembers(views(), { first: views().map((view) => ({ ...view, committed: [], former: [] })), reach });
   }
   if (!isWhole(views())) {

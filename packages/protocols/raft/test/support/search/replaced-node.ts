@@ -274,6 +274,7 @@ export class ReplacedNode extends CalledNode {
       ...super.view(),
       ...{ kind, around, adoptedEnd, stop, isOld, start, isUnconfirmed, obstacle },
       voters: members.voters.join(""),
+      isNameless: this.core.s.hasNamelessLog,
       awaitsAdoption: kind === "adopted" && this.core.s.folder.isAdopted,
     };
   }
