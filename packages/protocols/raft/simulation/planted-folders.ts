@@ -56,7 +56,7 @@ const marks: readonly PlantedBug[] = [
     "reports an emptied voter as ready before its vote is committed",
     "core/folders/own-folder.ts",
     {
-      find: " || commit === 0 || members.index > commit) return;",
+      find: " || commit === 0 || members.index > commit || members.voters.length === 0) return;",
       replace: " || commit === 0) return;",
     },
     60,
