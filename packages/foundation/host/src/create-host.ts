@@ -210,6 +210,7 @@ class RealHost implements Host, Closable {
   readonly epoch: number;
   readonly restoredAt: number;
   readonly isAdopted: boolean;
+  readonly acceptsReplay: string | undefined = process.env.COTERIE_ACCEPT_REPLAY?.trim() || undefined;
   readonly clock: Clock;
   readonly random: Random = seededRandom(randomBytes(16).toString("hex"));
   readonly disk: Disk;

@@ -254,4 +254,10 @@ export interface ConsensusHandle<Command, Result, Query, Answer>
    * with the first chunk. The stream fails with the errors of `takeSnapshot` and those of the state machine.
    */
   exportSnapshot(wait?: Wait): AsyncIterable<Uint8Array>;
+  /**
+   * Ends a divergence in which no state has a majority: the other members replace theirs with this member's. Resolves once most
+   * voters have it, or at once if this member knows of no difference. Throws `TimeoutError`, `DivergedError` if another state has a
+   * majority, `WitnessError`, `StoppedError`, or the signal's reason.
+   */
+  chooseState(wait?: Wait): Promise<void>;
 }

@@ -241,18 +241,19 @@ export class MembersBehindError extends Error {
 }
 
 /**
- * This member has stopped because its state differs from that of most other members. Either the state machine is not
- * deterministic, or the member's memory or disk is faulty. A member of Raft, Paxos or Zab first repairs its state with a snapshot
- * from another member, and stops only at the fourth divergence within an hour. It stops at once if it has committed entries that
- * its leader lacks, as when its folder is from before a `recoverQuorum`, or has continued from an outdated copy.
- * - May have happened: not applicable
- * - What to do: Make sure that the state machine depends only on its commands. Keep this member's data folder, because
- *   it may have the only copy of acknowledged writes. If the other members have the data that you need, move the folder aside and
- *   add the node again.
+ * This member's state differs from that of other members, so it refuses calls. Either the state machine is not deterministic, or
+ * the member's memory or disk is faulty. A member of Raft, Paxos or Zab that differs from most voters fetches their state instead,
+ * up to three times in an hour. A member also stops with this error if it has committed entries that its leader lacks, as when its
+ * folder is from before a `recoverQuorum`.
+ * - May have happened: no
+ * - What to do: Make sure that the state machine depends only on its commands. If no state has a majority, call `chooseState` on
+ *   the member with the right one. Keep the folder of a member that has stopped, because it may have the only copy of acknowledged
+ *   writes.
  */
 export class DivergedError extends GroupError {
   readonly code: string = "LOG_DIVERGED";
   override readonly name = "DivergedError";
+  readonly mayCommit = false;
   readonly index: number;
   constructor(group: string, index: number, others: readonly string[], text?: string) {
     super(
@@ -265,6 +266,31 @@ export class DivergedError extends GroupError {
   static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
     DivergedError,
     "log-engine.DivergedError",
+  );
+}
+
+/**
+ * After a restart, the commands in the log have given another state than before, so this member has stopped before it served a
+ * call. Usually `apply` was edited, or is not deterministic. Nothing was changed.
+ * - May have happened: not applicable
+ * - What to do: Let `apply` treat existing commands as before, and add a new command for the new behavior. To go on with the other
+ *   state instead, pass `token` as the option `acceptReplay`, or as the environment variable `COTERIE_ACCEPT_REPLAY`.
+ */
+export class ChangedReplayError extends GroupError {
+  readonly code = "LOG_CHANGED_REPLAY";
+  override readonly name = "ChangedReplayError";
+  /** Accepts this replay in all groups of the host, but no later change. */
+  readonly token: string;
+  constructor(group: string, index: number, token: string) {
+    super(
+      `The commands of group ${group} up to entry ${index} now give another state than before the restart, which would change acknowledged results. This member has stopped, and its data is unchanged. If you have edited apply, let it treat existing commands as before, and add a new command for the new behavior; see docs/changing.md of @coterie/raft. Otherwise, check that apply uses neither Date.now() (use at.time) nor Math.random(), and that no query changes the state. To go on with the other state, start once with the environment variable COTERIE_ACCEPT_REPLAY=${token}, or with that value as the option acceptReplay. It covers all groups of this node. During development, set it to always, or delete the data folder.`,
+    );
+    this.token = token;
+  }
+
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    ChangedReplayError,
+    "log-engine.ChangedReplayError",
   );
 }
 

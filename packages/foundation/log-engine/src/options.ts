@@ -46,8 +46,18 @@ export interface LogOptions<Command, Result, Query, Answer> {
    * Default: 1.
    */
   readonly journalWritesMax?: number;
-  /** Members compare the digests of their states after this many entries. Default: 1,024. */
+  /** Members compare a program's own `digest` after this many entries, and every few seconds. Default: 1,024. */
   readonly digestEntries?: number;
+  /**
+   * With `warn`, members whose states differ only warn, and keep giving different answers. Default: a minority takes the majority's
+   * state, and without a majority, calls fail.
+   */
+  readonly divergence?: "warn" | undefined;
+  /**
+   * Lets a restart go on although old commands now give another state. The time that `ChangedReplayError` names accepts that once.
+   * `always` is for development. Default: the environment variable `COTERIE_ACCEPT_REPLAY`.
+   */
+  readonly acceptReplay?: string | undefined;
   /** The default timeout of `propose` and `read`. Default: 10,000. */
   readonly timeoutMs?: number;
   readonly sessions?: SessionOptions;
@@ -117,7 +127,10 @@ export interface ReadOptions extends Wait {
 }
 
 export type Limits = Required<
-  Omit<LogOptions<never, never, never, never>, "group" | "stateMachine" | "sessions" | "isMember">
+  Omit<
+    LogOptions<never, never, never, never>,
+    "group" | "stateMachine" | "sessions" | "isMember" | "divergence" | "acceptReplay"
+  >
 >;
 
 export const limitsTable: OptionTable<Limits> = {
@@ -204,6 +217,22 @@ export class Checks {
       if (value !== undefined && !(Number.isFinite(value) && value >= 1))
         this.refuse(`sessions.${name} must be a number of at least 1, not ${shown(value)}.`);
     }
+  }
+
+  digests({
+    divergence,
+    acceptReplay,
+  }: {
+    readonly divergence?: unknown;
+    readonly acceptReplay?: unknown;
+  }): void {
+    if (divergence !== undefined && divergence !== "warn")
+      this.refuse(`divergence must be "warn" or absent, not ${shown(divergence)}.`);
+    const isTime = typeof acceptReplay === "string" && new Date(acceptReplay).toJSON() === acceptReplay;
+    if (acceptReplay !== undefined && acceptReplay !== "always" && !isTime)
+      this.refuse(
+        `acceptReplay (COTERIE_ACCEPT_REPLAY) must be "always" or the time that a ChangedReplayError has named, not ${shown(acceptReplay)}.`,
+      );
   }
 
   stateMachine(machine: unknown): void {

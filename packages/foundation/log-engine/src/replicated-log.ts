@@ -17,6 +17,8 @@ export interface LogStatus {
   readonly requiredVersion?: number;
   /** Set while this member replaces a damaged or diverged state. Calls on this member wait until then. */
   readonly isRepairing?: boolean;
+  /** Set while this member refuses calls with `DivergedError`. */
+  readonly isDiverged?: boolean;
 }
 
 /** A histogram of durations, in seconds. */
@@ -37,8 +39,7 @@ export interface LogEvents {
   failed: { readonly error: Error };
   /**
    * Members that have applied the same entries have different states, according to their state machines' digests. A member that
-   * differs from most repairs its state. If that is not possible or does not help, the member stops with `DivergedError`.
-   * The default digests of `stateMachine()` only cause this event and a warning.
+   * differs from most voters fetches their state. Without a majority, calls fail with `DivergedError`.
    */
   diverged: { readonly index: number; readonly members: readonly NodeId[] };
   /** A snapshot of this member's state is durable, or its state machine on disk was synced. */
@@ -62,13 +63,13 @@ export interface ReplicatedLog<Command, Result, Query, Answer> extends AsyncDisp
    * member may be called. The command takes effect at most once, or exactly once through a session, including retries.
    *
    * Throws `TimeoutError` (its `mayCommit` says whether the command may still take effect), `BusyError`,
-   * `CommandTooLargeError`, `OutcomeUnknownError`, `WitnessError`, `OptionError`, `StoppedError`, the signal's reason, or an
+   * `CommandTooLargeError`, `OutcomeUnknownError`, `DivergedError`, `WitnessError`, `OptionError`, `StoppedError`, the signal's reason, or an
    * error of the command's codec.
    */
   propose(command: Command, options?: ProposeOptions): Promise<Result>;
   /**
    * Reads the state machine of this member. The query is not copied, so do not change it until the call has ended. Throws
-   * `TimeoutError`, `StaleError`, `BusyError`, `WitnessError`, `OptionError`, `StoppedError`, or the signal's reason.
+   * `TimeoutError`, `StaleError`, `BusyError`, `DivergedError`, `WitnessError`, `OptionError`, `StoppedError`, or the signal's reason.
    */
   read(query: Query, options?: ReadOptions): Promise<Answer>;
   /**

@@ -1,8 +1,10 @@
 export { atOnce, checkCallbacks, checkedVersion, commandBytes } from "./callbacks.ts";
 export { encodeCommandIn, Slabs } from "./command.ts";
+export { type DigestRequest, type DigestSteps, digestsAgree, type StateDigest } from "./digest.ts";
 export { inOnePiece } from "./replica.ts";
 export { reserveOf, reserveStartOf } from "./reserve.ts";
 export { isResultFailure, isThenable } from "./results.ts";
 export { mergeChanges } from "./sessions/session-records.ts";
 export { sessionLimits } from "./sessions/sessions.ts";
+export { textHash } from "./simple/state-hash.ts";
 export { beginSnapshot } from "./snapshots/snapshot-records.ts";

@@ -1,5 +1,6 @@
 import { atOnce, checkCallbacks, checkedVersion, unlessPromise, warnOnce } from "./callbacks.ts";
 import { decodeCommand } from "./command.ts";
+import type { DigestRequest, DigestSteps } from "./digest.ts";
 import { RecordFormatError, ResultNotKeptError, SnapshotFormatError } from "./errors.ts";
 import type { AppliedPosition, FileTransfer, OnDiskStateMachine, ReplicaRecords } from "./on-disk.ts";
 import { encodeResult, isLostResult, isResultFailure, isThenable, lostResult } from "./results.ts";
@@ -7,7 +8,7 @@ import { encodeNumbers } from "./sessions/session-table.ts";
 import { type SessionOptions, Sessions } from "./sessions/sessions.ts";
 import { SnapshotReader } from "./snapshots/snapshot-reader.ts";
 import { beginSnapshot, withHead } from "./snapshots/snapshot-records.ts";
-import type { DefaultDigest, LogPosition, StateMachine, Urgency } from "./state-machine.ts";
+import type { LogPosition, StateMachine, Urgency } from "./state-machine.ts";
 import { joined } from "./values/values.ts";
 
 /** A state machine in memory or on disk. */
@@ -151,7 +152,7 @@ export class Replica<Command, Result, Query, Answer> {
   }
 
   /** @internal */
-  get defaultDigest(): ((sampleAt?: number) => Iterator<void, DefaultDigest | undefined>) | undefined {
+  get defaultDigest(): ((request: DigestRequest) => DigestSteps) | undefined {
     const machine = this.#machine;
     return machine.isOnDisk || machine.digest ? undefined : machine.defaultDigest?.bind(machine);
   }

@@ -1,3 +1,4 @@
+import type { DigestRequest, DigestSteps } from "./digest.ts";
 import { NoJsonError } from "./errors.ts";
 
 /** Encodes values for the replicated log and for snapshots. Must return the same bytes on every member. */
@@ -44,12 +45,6 @@ export interface MachineCalls<Command, Result, Query, Answer> {
   query<Value extends Answer = Answer>(query: Query): Value;
 }
 
-/** States differ if their digests have the same scheme and no hash in common. */
-export interface DefaultDigest {
-  readonly scheme: string;
-  readonly hashes: number[];
-}
-
 /**
  * Applies the commands of a replicated log. Every replica applies the same commands in the same order, so `apply` must depend
  * only on the state, the command and its position: no clock, no randomness, no outside data. Return expected failures ("no
@@ -83,15 +78,20 @@ export interface StateMachine<Command, Result, Query = never, Answer = never>
   urgencyOf?(command: Command): Urgency | undefined;
   /**
    * Returns a digest of the state. The digest must be equal on all members that have applied the same commands. Members compare
-   * their digests every `digestEntries` entries, and a member that differs from the majority fetches the state from
-   * another member. `digest` is called often, so update the digest with each command instead of reading the whole state.
+   * their digests, and a restart compares its replay. So raise `version` in a release that computes it differently. `digest` is
+   * called often, so update the digest with each command instead of reading the whole state.
    */
   digest?(): string | number;
   /**
-   * Hashes the state in short steps, between which it must not change. With the index of the last command, hashes only a sample.
+   * Takes the place of `digest`.
    * @internal
    */
-  defaultDigest?(sampleAt?: number): Iterator<void, DefaultDigest | undefined>;
+  defaultDigest?(request: DigestRequest): DigestSteps;
+  /**
+   * Whether a snapshot may be taken before it is due. A class that `stateMachine()` has replaced might not read it.
+   * @internal
+   */
+  allowsEarlySnapshot?(): boolean;
   /**
    * Whether the last `restore` has added fields, whose initial values only this release of the program has.
    * @internal

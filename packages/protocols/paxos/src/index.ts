@@ -1,5 +1,5 @@
 export { NewerDataError } from "@coterie/host";
-export { StateCorruptError } from "@coterie/log-engine";
+export { ChangedReplayError, StateCorruptError } from "@coterie/log-engine";
 export type * from "@coterie/raft/internal/types";
 export {
   AnswerForgottenError,

@@ -109,14 +109,14 @@ export class MembersBehindError extends errors.MembersBehindError {
 }
 
 /**
- * This member has stopped because its state differs from that of most other members. Either the state machine is not
- * deterministic, or the member's memory or disk is faulty. A member of Raft, Paxos or Zab first repairs its state with a snapshot
- * from another member, and stops only at the fourth divergence within an hour. It stops at once if it has committed entries that
- * its leader lacks, as when its folder is from before a `recoverQuorum`, or has continued from an outdated copy.
- * - May have happened: not applicable
- * - What to do: Make sure that the state machine depends only on its commands. Keep this member's data folder, because
- *   it may have the only copy of acknowledged writes. If the other members have the data that you need, move the folder aside and
- *   add the node again.
+ * This member's state differs from that of other members, so it refuses calls. Either the state machine is not deterministic, or
+ * the member's memory or disk is faulty. A member of Raft, Paxos or Zab that differs from most voters fetches their state instead,
+ * up to three times in an hour. A member also stops with this error if it has committed entries that its leader lacks, as when its
+ * folder is from before a `recoverQuorum`.
+ * - May have happened: no
+ * - What to do: Make sure that the state machine depends only on its commands. If no state has a majority, call `chooseState` on
+ *   the member with the right one. Keep the folder of a member that has stopped, because it may have the only copy of acknowledged
+ *   writes.
  */
 export class DivergedError extends errors.DivergedError {
   static override readonly shared?: unknown = /* @__PURE__ */ shareClass(DivergedError, "raft.DivergedError");

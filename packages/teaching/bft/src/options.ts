@@ -45,7 +45,7 @@ export const bftTable: OptionTable<BftRules> = {
 
 /** Options of `createBft`, in milliseconds and bytes. All members must use the same options, except for `privateKey`. */
 export interface BftOptions<Command, Result, Query, Answer>
-  extends Omit<LogOptions<Command, Result, Query, Answer>, keyof BftRules>,
+  extends Omit<LogOptions<Command, Result, Query, Answer>, keyof BftRules | "divergence" | "acceptReplay">,
     Partial<BftRules> {
   /** The initial validators of the chain. Pass the same list at every start, even after validators have changed. */
   readonly validators: readonly BftValidator[];

@@ -31,7 +31,7 @@ export function firstMembersOf({ voters, commitQuorum }: Configuration): string 
 }
 
 /** The size of a `FirstEntry` without a state. */
-export const firstEntryHeadBytes = 30;
+export const firstEntryHeadBytes = 32;
 
 /** The first record in a group's journal, which is written when this node starts for the first time. */
 export function bootstrap(

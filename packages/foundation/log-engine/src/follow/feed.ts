@@ -101,6 +101,7 @@ export class Feed<Command, Result, Query, Answer> {
       : {
           ...common,
           ...(inner.defaultDigest && { defaultDigest: inner.defaultDigest.bind(inner) }),
+          ...(inner.allowsEarlySnapshot && { allowsEarlySnapshot: inner.allowsEarlySnapshot.bind(inner) }),
           ...(inner.hasAddedFields && { hasAddedFields: inner.hasAddedFields.bind(inner) }),
           ...(inner.restoresWithoutFields && {
             restoresWithoutFields: inner.restoresWithoutFields.bind(inner),

@@ -98,7 +98,8 @@ export class FirstState {
   /** The data of the first entry, in case this member becomes the first leader. */
   entryData(groupId: number): Uint8Array {
     const { version, isOnDisk } = this.#parts.replica;
-    return FirstEntry.encode({ groupId, version, isOnDisk, state: new Uint8Array(), ...this.#own }).finish();
+    const head = { groupId, version, isOnDisk, enforcesDigests: true };
+    return FirstEntry.encode({ ...head, state: new Uint8Array(), ...this.#own }).finish();
   }
 
   /** Whether the member must call `adopt` instead of applying this entry. */

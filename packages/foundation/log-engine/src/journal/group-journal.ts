@@ -6,7 +6,14 @@ import { firstMembersOf } from "../core/bootstrap.ts";
 import { logStart, type Position, sizeOf } from "../core/log.ts";
 import type { Written } from "../core/ordering-core.ts";
 import { Recovery } from "../core/recovery.ts";
-import { type Bootstrap, type Configuration, Entry, JournalRecord, type SnapshotMeta } from "../gen/log.ts";
+import {
+  type Bootstrap,
+  type Configuration,
+  type DigestRecord,
+  Entry,
+  JournalRecord,
+  type SnapshotMeta,
+} from "../gen/log.ts";
 import { compareWithLastStart } from "../node/session-limits.ts";
 import { groupsFolder, type LogErrors, type Protocol } from "../protocol.ts";
 import { EntryPlaces, type Place } from "./entry-places.ts";
@@ -29,6 +36,7 @@ interface Lasting {
   readonly bootstrap: JournalRecord;
   state: JournalRecord | null;
   mark: JournalRecord | null;
+  digests: JournalRecord | null;
   /** The start of the log, once the log was compacted. */
   base: Position | null;
 }
@@ -99,7 +107,12 @@ export class GroupJournal {
     );
     const places = new EntryPlaces();
     const reader = new RecordReader();
-    const found: { bootstrap?: Bootstrap; state?: JournalRecord; mark?: JournalRecord } = {};
+    const found: {
+      bootstrap?: Bootstrap;
+      state?: JournalRecord;
+      mark?: JournalRecord;
+      digests?: JournalRecord;
+    } = {};
     const journal = await (open ?? openJournal)(host.disk, {
       folder: `${name}/${bootstrap.group}/journal`,
       identity: `${name}/${bootstrap.group}`,
@@ -122,6 +135,7 @@ export class GroupJournal {
         if (record.record?.$case === "bootstrap") found.bootstrap = record.record.value;
         else if (record.record?.$case === "state") found.state = record;
         else if (record.record?.$case === "mark") found.mark = record;
+        else if (record.record?.$case === "digests") found.digests = record;
         else if (record.record?.$case === "entry") {
           const { index } = record.record.value;
           places.note(index, index, position, bytes.length);
@@ -157,8 +171,8 @@ export class GroupJournal {
       await journal[Symbol.asyncDispose]();
       throw error;
     }
-    const { state = null, mark = null } = found;
-    const lasting = { bootstrap: record, state, mark, base: recovery.base };
+    const { state = null, mark = null, digests = null } = found;
+    const lasting = { bootstrap: record, state, mark, digests, base: recovery.base };
     const opened = new GroupJournal(host, epoch ?? host.epoch, journal, lasting, places);
     return { journal: opened, recovery, configuration };
   }
@@ -181,8 +195,8 @@ export class GroupJournal {
         this.#lasting.base = one.record.value;
     }
     if (compactedTo !== null || installed) {
-      const { bootstrap, state, mark } = this.#lasting;
-      for (const record of [bootstrap, state, mark]) if (record) records.push(record);
+      const { bootstrap, state, mark, digests } = this.#lasting;
+      for (const record of [bootstrap, state, mark, digests]) if (record) records.push(record);
     }
     for (const one of written)
       if ("entries" in one) for (const entry of one.entries) records.push(entry);
@@ -237,6 +251,17 @@ export class GroupJournal {
     const mark: JournalRecord = { record: { $case: "mark", value: meta } };
     this.#lasting.mark = mark;
     await this.#journal.append(writer.encode([mark]));
+  }
+
+  get digests(): DigestRecord | undefined {
+    const { digests } = this.#lasting;
+    return digests?.record?.$case === "digests" ? digests.record.value : undefined;
+  }
+
+  /** Replaces `digests`. No one waits for the write, because the next entry reports a journal that has failed. */
+  noteDigests(value: DigestRecord): void {
+    this.#lasting.digests = { record: { $case: "digests", value } };
+    this.#journal.append(writer.encode([this.#lasting.digests])).catch(() => {});
   }
 
   /**

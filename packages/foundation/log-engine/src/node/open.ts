@@ -21,12 +21,20 @@ export interface OpenedLog {
   readonly protocol: Protocol;
   readonly options: Pick<
     LogOptions<never, unknown, never, unknown>,
-    "group" | "isMember" | "snapshotEntries"
+    "group" | "isMember" | "snapshotEntries" | "divergence" | "acceptReplay"
   >;
   readonly limits: Limits;
   readonly replica: Pick<
     Replica<never, unknown, never, unknown>,
-    "snapshot" | "isOnDisk" | "trySync" | "level" | "version" | "fileFormat" | "copyFiles"
+    | "snapshot"
+    | "isOnDisk"
+    | "trySync"
+    | "level"
+    | "version"
+    | "fileFormat"
+    | "copyFiles"
+    | "digest"
+    | "defaultDigest"
   >;
   readonly durable: Durable;
   /**
@@ -55,6 +63,8 @@ export interface Opened<Message, Command, Result, Query, Answer> extends OpenedL
   readonly options: LogOptions<Command, Result, Query, Answer>;
   readonly replica: Replica<Command, Result, Query, Answer>;
   readonly channel: Channel<Message>;
+  /** Whether the state machine has a `digest`, or is a `stateMachine()`. */
+  readonly hasDigest: boolean;
   /** This member holds no state. */
   readonly isWitness: boolean;
 }
@@ -82,6 +92,7 @@ export async function openLog<Message, Command, Result, Query, Answer, Node>(
   const checks = new Checks(protocol.errors);
   const limits = checks.limits(options);
   checks.sessions(options.sessions);
+  checks.digests({ acceptReplay: host.acceptsReplay, ...options });
   const isMember = options.isMember && checkedIsMember(host, options.isMember, protocol.errors);
   const isWitness = parts.bootstrap.witness === true;
   const bootstrap = {
@@ -123,6 +134,7 @@ export async function openLog<Message, Command, Result, Query, Answer, Node>(
         replica,
         durable,
         channel,
+        hasDigest: (inMemory ?? machine).digest !== undefined || replica.defaultDigest !== undefined,
         isWitness,
         usesAddedFields,
         isMember,

@@ -121,7 +121,7 @@ export class Snapshots {
     this.#failures = new SnapshotFailures(host, options.group);
     this.#rateLimit = new RateLimit(limits.snapshotBytesPerSecond);
     this.#formats = new FileFormats(host.clock, (to) =>
-      this.report(to, { version: opened.replica.version, asks: true, index: 0, digest: "" }),
+      this.report(to, { version: opened.replica.version, asks: true }),
     );
     // Transfer numbers must differ from the numbers that earlier processes used.
     this.#nextTransfer = epoch * 2 ** 32 + 1;
@@ -198,8 +198,7 @@ export class Snapshots {
 
   /** A digest describes the state at an index, which is another state in another history. The version holds in any history. */
   #reported(from: NodeId, report: MachineWord, origin: SnapshotOrigin): void {
-    const withoutDigests = { index: 0, digest: "", defaultDigest: undefined };
-    this.#parts.reported(from, this.#isOwnHistory(origin) ? report : { ...report, ...withoutDigests });
+    this.#parts.reported(from, this.#isOwnHistory(origin) ? report : { ...report, digest: undefined });
   }
 
   #requested(from: NodeId, index: number, origin: SnapshotOrigin): void {

@@ -1,6 +1,7 @@
 import type { Cancel } from "@coterie/host";
 import { diskRoomOf } from "@coterie/storage";
 import { isDiskFull } from "@coterie/storage/errors";
+import type { LeaderInspection } from "../consensus.ts";
 import type { AnyOrderingCore } from "../core/ordering-core.ts";
 import type { SnapshotMeta } from "../gen/log.ts";
 import type { Applier } from "../node/applying/applier.ts";
@@ -24,6 +25,8 @@ export interface SnapshotPolicyParts {
 const bytesPerEntry = 256;
 /** While a snapshot is taken, the log may grow by at least this much. */
 const headroomBytesMin = 8 * 2 ** 20;
+/** A sole member takes a last snapshot if its state and its log are smaller than this. */
+const lastBytesMax = 8 * 2 ** 20;
 /** The pause after a snapshot for which the disk had no room. */
 const fullDiskMs = 2_000;
 
@@ -281,6 +284,25 @@ export class SnapshotPolicy {
     // A later release may no longer have these fields in its initial state, and could not apply their commands again.
     if (usesAddedFields?.() && replica.level > (this.latest?.version ?? 0)) return true;
     return log.bytesBetween(from, index) >= this.#dueBytes;
+  }
+
+  /**
+   * Called when a member has closed between two entries. A sole member replaces its log with a snapshot, so that an edit of `apply`
+   * affects only later commands. Among several members, that would hide the edit until their states differ.
+   */
+  async takeLast(): Promise<void> {
+    const { replica, durable, machineFields } = this.#opened;
+    const { log, members } = this.#parts.core.inspection as Partial<LeaderInspection>;
+    const { index, term, time } = this.#parts.applier.position;
+    if (!log || members?.all.length !== 1 || !machineFields?.allowsEarlySnapshot?.()) return;
+    if (index <= this.index || index > log.lastIndex || durable.snapshots.needed) return;
+    if (this.#stateBytes + log.bytesBetween(log.base.index, index) > lastBytesMax) return;
+    try {
+      await durable.snapshots.write(this.#meta(), replica.snapshot());
+      await durable.journal.persist([{ record: { $case: "compacted", value: { index, term, time } } }]);
+    } catch {
+      // The log has all commands, and the next start checks their replay.
+    }
   }
 
   /** Resolves once the current sync has ended, if there is one. */

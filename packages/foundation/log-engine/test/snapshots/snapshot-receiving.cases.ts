@@ -249,9 +249,9 @@ test("digests and requests for a repair count only within one history, and a wit
   ]) {
     const m = await member({ history, ...options });
     await m.snapshots.take(metaAt(5), [data]);
-    const value = { version: 4, index: 5, digest: "x", defaultDigest: {} };
+    const value = { version: 4, digest: {} };
     m.receiver("b", { ...origin, body: { $case: "machine", value } });
-    t.deepEqual([m.report.version, m.report.index > 0, !!m.report.defaultDigest], [4, counts, counts]);
+    t.deepEqual([m.report.version, !!m.report.digest], [4, counts]);
     m.receiver("b", { ...origin, requested: 5 });
     await m.clock.pass(0);
     t.is(m.chunk !== undefined, serves);

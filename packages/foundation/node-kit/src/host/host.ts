@@ -22,6 +22,8 @@ export interface Host extends AsyncDisposable {
   readonly restoredAt?: number;
   /** Whether `adoptFolder` has led to `restoredAt`. The operator then accepts the loss of what the folder lacks. */
   readonly isAdopted?: boolean;
+  /** The environment variable `COTERIE_ACCEPT_REPLAY`, which is the default of each log's option `acceptReplay`. */
+  readonly acceptsReplay?: string | undefined;
   /** For protocols with voters. Without it, a group asks no peers, and each new group needs all its voters. */
   readonly register?: GroupRegister;
   readonly clock: Clock;

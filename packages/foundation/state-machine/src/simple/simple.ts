@@ -1,7 +1,8 @@
 import { atOnce, checkCallbacks } from "../callbacks.ts";
+import type { DigestRequest, DigestSteps } from "../digest.ts";
 import { OptionError } from "../errors.ts";
 import { asResultFailure, isThenable } from "../results.ts";
-import type { ByteCodec, DefaultDigest, LogPosition, StateMachine, Urgency } from "../state-machine.ts";
+import type { ByteCodec, LogPosition, StateMachine, Urgency } from "../state-machine.ts";
 import { joined, piecesOf, values } from "../values/values.ts";
 import {
   addNewFields,
@@ -14,7 +15,8 @@ import {
   unionOf,
 } from "./fields.ts";
 import { isJson, notedFields, noteOf, writeState } from "./simple-snapshot.ts";
-import { hashFormat, StateHash, textHash } from "./state-hash.ts";
+import { digestOf } from "./state-digest.ts";
+import { sampleAfter, textHash } from "./state-hash.ts";
 
 /** The options of `stateMachine`. */
 export interface SimpleStateMachine<State extends object, Command, Result, Query, Answer> {
@@ -36,7 +38,7 @@ export interface SimpleStateMachine<State extends object, Command, Result, Query
   readonly versionOf?: (command: Command) => number;
   /** Marks renewals and acknowledgements, which an overloaded member does not refuse. */
   readonly urgencyOf?: (command: Command) => Urgency | undefined;
-  /** As in a `StateMachine`. By default, members compare hashes of their states, and only warn of a difference. */
+  /** As in a `StateMachine`. Default: a hash of the state. */
   readonly digest?: (state: State) => string | number;
   /** Encodes commands. Default: `values()`. */
   readonly commands?: ByteCodec<Command>;
@@ -109,13 +111,14 @@ class Simple<State extends object, Command, Result, Query, Answer>
   readonly urgencyOf?: (command: Command) => Urgency | undefined;
   readonly digest?: () => string | number;
   readonly #parts: Parts<State, Command, Result, Query, Answer>;
-  readonly defaultDigest?: (sampleAt?: number) => Iterator<void, DefaultDigest | undefined>;
+  readonly defaultDigest?: (request: DigestRequest) => DigestSteps;
   readonly #initial: Uint8Array;
   readonly #fields: Fields;
   /** The fields of `initial` in all releases that this state has passed through, and those of them that this release lacks. */
   #known: Fields;
   #foreign: Fields = noFields;
-  #hasAddedFields = false;
+  #added: Fields = noFields;
+  #wasJson = false;
   #restoresWithoutFields = 0;
   /** The snapshot after a class's JSON is taken at once, and must not prevent a rollback to that class. */
   #prefersJson = false;
@@ -149,8 +152,7 @@ class Simple<State extends object, Command, Result, Query, Answer>
     const initialFields = textHash(noteOf(this.#fields));
     this.#hashes = { initialFields, knownFields: initialFields };
     if (digest) return;
-    const release = `${hashFormat} ${version} ${initialFields}`;
-    this.defaultDigest = (sampleAt) => this.#hash(release, sampleAt);
+    this.defaultDigest = (request) => this.#hash(`${version} ${initialFields}`, request);
   }
 
   fresh(): StateMachine<Command, Result, Query, Answer> {
@@ -174,14 +176,11 @@ class Simple<State extends object, Command, Result, Query, Answer>
     }
   };
 
-  *#hash(release: string, index: number | undefined): Iterator<void, DefaultDigest | undefined> {
-    if (index !== undefined && index !== this.#lastIndex) return undefined;
-    const sample = index === undefined ? undefined : { index, command: this.#lastCommand };
-    const own = new StateHash(sample);
-    // After a rollback, only members that began from a snapshot have the later release's fields, unless commands create them.
-    const hashes = [yield* own.of(this.#state, this.#foreign)];
-    if (this.#foreign.size > 0) hashes.push(yield* new StateHash(sample).of(this.#state));
-    return { scheme: `${release} ${sample ? "sample" : "all"} ${own.unlisted}`, hashes };
+  *#hash(release: string, { sampleAt, like }: DigestRequest): DigestSteps {
+    if (sampleAt !== undefined && sampleAt !== this.#lastIndex) return undefined;
+    const sample = sampleAt === undefined ? undefined : sampleAfter(sampleAt, this.#lastCommand);
+    const origins = { own: this.#fields, foreign: this.#foreign, added: this.#added };
+    return yield* digestOf(this.#state, origins, release, sample, like);
   }
 
   /** Checks the state after the first, second, fourth, eighth command and so on, so that mistakes are found early. */
@@ -201,7 +200,11 @@ class Simple<State extends object, Command, Result, Query, Answer>
   }
 
   hasAddedFields(): boolean {
-    return this.#hasAddedFields;
+    return this.#added.size > 0;
+  }
+
+  allowsEarlySnapshot(): boolean {
+    return !this.#wasJson;
   }
 
   restoresWithoutFields(): number {
@@ -234,7 +237,8 @@ class Simple<State extends object, Command, Result, Query, Answer>
     const paths = noted
       ? addNewFields(state, initial, this.#fields, noted)
       : missingFields(state, this.#fields);
-    this.#hasAddedFields = noted !== undefined && foreignFields(this.#fields, noted).size > 0;
+    this.#added = noted ? foreignFields(this.#fields, noted) : noFields;
+    this.#wasJson = isJson(snapshot) && Object.keys(state).length > 0;
     if (!noted && isPlain(state)) this.#restoresWithoutFields++;
     this.#prefersJson = !noted && isJson(snapshot);
     this.#state = state;

@@ -1,11 +1,10 @@
 import { type Fields, isPlain } from "./fields.ts";
 
-// Members compare these hashes, so any change to them needs a new `hashFormat`.
-export const hashFormat = 1;
+// Members compare and store these hashes, so any change to them needs a new `hashFormat`.
+export const hashFormat = 2;
 
 /** Work is counted in values. A step takes about a millisecond. */
 const stepWork = 4_096;
-const sampleWork = 4_096;
 /** A sample takes about this many items from a larger collection. */
 const picksMax = 32;
 /** To skip this many entries of a map counts as one value, and so does to list this many keys of an object. */
@@ -24,8 +23,28 @@ const float = new DataView(new ArrayBuffer(8));
 export interface Sample {
   /** The position of the last command. Each position selects other items. */
   readonly index: number;
-  /** Its strings and numbers are the keys that have most likely changed. */
-  readonly command: unknown;
+  /** The keys that have most likely changed. */
+  readonly keys: ReadonlySet<string | number>;
+}
+
+/** The keys are the strings and numbers of the command. */
+export function sampleAfter(index: number, command: unknown): Sample {
+  const keys = new Set<string | number>();
+  const found: unknown[] = [index, command];
+  for (const value of found)
+    if (typeof value === "string" || typeof value === "number") keys.add(value);
+    else if (Array.isArray(value) || isPlain(value))
+      found.push(...(Array.isArray(value) ? value : Object.values(value)).slice(0, picksMax - found.length));
+  return { index, keys };
+}
+
+/** Undefined if the object has too many keys for this budget, or had them when it was last listed. */
+export function listedKeys(object: object, budget: number): string[] | undefined {
+  const limit = Math.min(keysMax, small + keysPerValue * budget);
+  if ((keyCounts.get(object) ?? 0) > limit) return undefined;
+  const keys = Object.keys(object);
+  if (keys.length > small || keyCounts.has(object)) keyCounts.set(object, keys.length);
+  return keys.length <= limit ? keys : undefined;
 }
 
 type Entry = readonly [unknown, unknown];
@@ -38,35 +57,31 @@ interface Picked {
 }
 
 /**
- * Hashes a whole state in short steps, or a sample with bounded work. The hash depends neither on the order of an object's keys
+ * Hashes a whole value in short steps, or a sample with bounded work. The hash depends neither on the order of an object's keys
  * nor on which objects are shared, because a restore can change both.
  */
 export class StateHash {
   /** The number of objects whose keys were not listed. It depends on a member's past, and hashes are comparable only if it is equal. */
   unlisted = 0;
-  readonly #budget: number;
   readonly #seed: number;
-  readonly #keys: Set<string | number> = new Set();
-  readonly #path: unknown[] = [];
+  readonly #keys: Sample["keys"];
+  readonly #path: unknown[];
   /** Without these hashes, shared objects could take exponential time. */
   readonly #costly: Map<unknown, number> = new Map();
   #work = 0;
   #pauseAt = stepWork;
 
-  constructor(sample?: Sample) {
-    this.#budget = sample ? sampleWork : all;
+  /** `ancestors`: the objects that contain the value. A reference to them is not followed. */
+  constructor(sample: Sample | undefined, ancestors: readonly unknown[]) {
     this.#seed = mix(1, sample?.index ?? 0) >>> 0;
-    const found: unknown[] = sample ? [sample.index, sample.command] : [];
-    for (const value of found)
-      if (typeof value === "string" || typeof value === "number") this.#keys.add(value);
-      else if (Array.isArray(value) || isPlain(value))
-        found.push(
-          ...(Array.isArray(value) ? value : Object.values(value)).slice(0, picksMax - found.length),
-        );
+    this.#keys = sample?.keys ?? new Set();
+    this.#path = [...ancestors];
   }
 
   /** Leaves out the leaves of `ignored`. */
-  *of(value: unknown, ignored?: Fields, budget: number = this.#budget): Generator<void, number> {
+  *of(value: unknown, ignored: Fields | undefined, budget: number): Generator<void, number> {
+    const short = shortHash(value);
+    if (short !== undefined) return short;
     if (typeof value === "string" || ArrayBuffer.isView(value))
       return yield* this.#sequence(value as string | Uint8Array, budget);
     const tag = Object.prototype.toString.call(value);
@@ -112,10 +127,8 @@ export class StateHash {
   }
 
   #fields(object: Record<string, unknown>, budget: number, ignored: Fields | undefined): Picked {
-    const limit = Math.min(keysMax, small + keysPerValue * budget);
-    const listed = (keyCounts.get(object) ?? 0) > limit ? undefined : Object.keys(object);
-    if (listed && (listed.length > small || keyCounts.has(object))) keyCounts.set(object, listed.length);
-    const isListed = listed !== undefined && listed.length <= limit;
+    const listed = listedKeys(object, budget);
+    const isListed = listed !== undefined;
     const counts = (key: string): boolean => ignored?.get(key)?.size !== 0;
     let keys = isListed ? listed.filter(counts) : [];
     const size = keys.length;
@@ -175,7 +188,7 @@ export function textHash(text: string): number {
   return hash;
 }
 
-function mix(hash: number, value: number): number {
+export function mix(hash: number, value: number): number {
   const product = Math.imul((Math.imul(hash, 31) + 1) ^ value, 0x9e3779b1);
   return product ^ (product >>> 15);
 }

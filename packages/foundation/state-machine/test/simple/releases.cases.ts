@@ -1,5 +1,6 @@
 import test from "ava";
 import { stateMachine, values } from "../../src/index.ts";
+import { digestsAgree } from "../../src/internal.ts";
 
 /** Its commands are functions, or objects with a function `change`. */
 const release = (initial, version = 0) =>
@@ -18,8 +19,8 @@ async function restored(bytes, initial, version) {
   return machine;
 }
 
-function digestOf(machine, sampleAt) {
-  const iterator = machine.defaultDigest(sampleAt);
+function digestOf(machine, sampleAt, like) {
+  const iterator = machine.defaultDigest({ sampleAt, like });
   for (let steps = 1; ; steps++) {
     const { done, value } = iterator.next();
     if (done) return { ...value, steps };
@@ -39,7 +40,8 @@ test("a later release has the same state from a snapshot as from the log, with i
     for (const machine of [old, replayed]) machine.apply(command, at);
     const upgraded = await restored(saved(old), second);
     t.is(JSON.stringify(upgraded.query()), JSON.stringify(replayed.query()));
-    t.deepEqual([saved(upgraded), digestOf(upgraded)], [saved(replayed), digestOf(replayed)]);
+    t.deepEqual(saved(upgraded), saved(replayed));
+    t.true(digestsAgree(digestOf(upgraded), digestOf(replayed)));
     t.deepEqual(values().decode(saved(old)), old.query(), "release 0.3.0 reads it in this way");
   }
 });
@@ -49,9 +51,9 @@ test("a rollback keeps a later release's fields and deletions, and its digest ig
   const upgraded = release(second);
   upgraded.apply((state) => state.kept++ && delete state.deleted, at);
   const back = await restored(saved(upgraded), { a: 1 });
-  const { scheme, hashes } = digestOf(release({ a: 1 }));
-  t.like(digestOf(back), { scheme, hashes });
-  t.not(digestOf(upgraded).scheme, scheme);
+  const first = digestOf(release({ a: 1 }));
+  t.deepEqual([digestOf(back).scheme, digestsAgree(digestOf(back), first)], [first.scheme, true]);
+  t.not(digestOf(upgraded).scheme, first.scheme);
   t.deepEqual((await restored(saved(back), { ...second, a: 9 })).query(), { a: 1, kept: 2 });
 });
 
@@ -70,6 +72,42 @@ test("a restore names the fields that it adds, and adds none to a snapshot of re
       await machine.restore([saved(machine)]);
       t.deepEqual([machine.query(), said], [state, [[paths, areAdded]]]);
     }
+});
+
+test("a replay by another release agrees if it only adds fields, and differs if it changes data", async (t) => {
+  const rows = Object.fromEntries(Array.from({ length: 100 }, (_, i) => [`row${i}`, i]));
+  const first = { balance: 0, settings: {}, stats: { count: 0 }, rows };
+  const second = { ...first, fees: 0, settings: { theme: "dark" }, rows: { ...rows, more: 1 } };
+  const deposit = (state) => Object.assign(state.settings, { last: ++state.balance });
+  const base = saved(release(first));
+  const replay = async (initial, changes, sampleAt, like) => {
+    const machine = await restored(base, initial);
+    machine.apply((state) => changes.map((change) => change(state)), at);
+    return digestOf(machine, sampleAt, like);
+  };
+  for (const sampleAt of [undefined, 7])
+    for (const [one, other, changes, isSame] of [
+      [first, second, [], true],
+      [second, first, [], true],
+      [first, first, [(state) => (state.total ??= 5), (state) => (state.stats.sum ??= 5)], true],
+      [first, second, [(state) => state.balance++], false],
+      [second, first, [(state) => state.stats.count++], false],
+      [first, second, [(state) => state.settings.last++], false],
+      [first, first, [(state) => (state.settings.other = 1)], false],
+    ]) {
+      const before = await replay(one, [deposit], sampleAt);
+      const after = await replay(other, [deposit, ...changes], sampleAt, before);
+      t.deepEqual([after.replayScheme, digestsAgree(before, after)], [before.replayScheme, isSame]);
+    }
+});
+
+test("states differ if each has properties that the other lacks", (t) => {
+  const digests = ["one", "other"].map((key) => {
+    const machine = release({ count: 0 });
+    machine.apply((state) => (state[key] = 1), at);
+    return digestOf(machine);
+  });
+  t.false(digestsAgree(...digests));
 });
 
 test("digests are equal after a restore, also with cycles and shared objects", async (t) => {
@@ -104,7 +142,7 @@ test("a sample of a large state takes one step and finds the last change, and th
     for (const index of [7, undefined]) {
       const [one, other] = machines.map((machine) => digestOf(machine, index));
       t.is(one.scheme, other.scheme);
-      t.notDeepEqual(one.hashes, other.hashes);
+      t.false(digestsAgree(one, other));
       t.true(index ? one.steps === 1 : one.steps > 8);
     }
   }

@@ -136,4 +136,6 @@ export const consensusOptionNames: Readonly<
   stateMachine: true,
   sessions: true,
   isMember: true,
+  divergence: true,
+  acceptReplay: true,
 };

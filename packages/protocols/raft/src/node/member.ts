@@ -290,6 +290,10 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     yield* this.#log.snapshotRequests().export(this.#calls.checked("exportSnapshot", wait));
   }
 
+  async chooseState(wait: Wait = {}): Promise<void> {
+    await this.#log.chooseState(this.#calls.checked("chooseState", wait));
+  }
+
   async verifyLeader(wait: Wait = {}): Promise<void> {
     // A leader that has stopped throws `StoppedError`.
     const { role, term } = this.#core.inspection;

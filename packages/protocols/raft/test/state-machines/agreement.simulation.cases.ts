@@ -115,18 +115,15 @@ for (const role of ["leader", "follower"] as const)
     t.true(((await ask(world, () => world.node("n3")!.read(null))) as number) < 10);
   });
 
-test("a member that diverges again and again stops, and the others continue", async (t) => {
+test("a member that diverges again and again refuses calls but votes", async (t) => {
   const world = group((id) => sums(0, () => (id === "n3" ? 1 : 0)));
   await up(world);
-  const failures: Error[] = [];
-  world.node("n3")!.on("failed", ({ error }) => failures.push(error));
-  for (let i = 0; i < 10 && failures.length === 0; i++) await compareAgain(world);
-  t.true(failures[0] instanceof DivergedError);
-  t.is(world.node("n3")!.metrics().restored_total, 3);
-  t.regex(
-    failures[0]!.message,
-    /group sums on this member differs after entry \d+ from that of .*Keep its folder/,
-  );
-  const total = await ask(world, () => world.node("n1")!.propose({ add: 1 }));
-  t.is(await ask(world, () => world.node("n2")!.read(null)), total);
+  const member = world.node("n3")!;
+  for (let i = 0; i < 10 && !member.status().isDiverged; i++) await compareAgain(world);
+  const refusal = await ask(world, () => member.propose({ add: 1 }));
+  t.true(refusal instanceof DivergedError);
+  t.regex((refusal as Error).message, /group sums on n3 differs from that of .*three times within an hour/);
+  t.is(member.metrics().restored_total, 3);
+  world.crash("n2");
+  t.is(typeof (await ask(world, () => world.node("n1")!.propose({ add: 1 }))), "number");
 });

@@ -247,13 +247,15 @@ test("a failing snapshot is reported and tried again after longer pauses [slow]"
   }
 });
 
-test("members warn of a divergence after one command and under constant load, and keep running [slow]", async (t) => {
+test("with divergence: warn, members report it after one command and under load, and keep running [slow]", async (t) => {
   for (const commands of [1, 30]) {
-    const { world, propose, said, diverged } = group((_, id) =>
-      stateMachine({
-        initial: new Map(),
-        apply: (state, key) => state.set(key, { isOdd: id === "n2" }).size,
-      }),
+    const { world, propose, said, diverged } = group(
+      (_, id) =>
+        stateMachine({
+          initial: new Map(),
+          apply: (state, key) => state.set(key, { isOdd: id === "n2" }).size,
+        }),
+      { divergence: "warn" },
     );
     for (const i of range(commands)) {
       await propose(i);

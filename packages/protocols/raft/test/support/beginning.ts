@@ -190,7 +190,8 @@ export function testBeginning(name, create, beginFrom) {
     g.world.crash("n3");
     await g.write("n2", "new");
     const applied = [];
-    g.program.machine = () => list([], { apply: (_, item) => applied.push(item) });
+    g.program.machine = () =>
+      list([], { apply: (state, item) => applied.push(item) && state.items.push(item) });
     g.world.start("n3");
     await g.world.runFor(5_000);
     t.deepEqual(applied, ["one", "two"]);

@@ -26,6 +26,8 @@ export interface ApplierParts {
   readonly raise?: (version: number) => void;
   /** Called when an entry is applied. Commands have an outcome. */
   readonly applied: (entry: Entry, outcome?: ReturnType<AnyReplica["apply"]>) => void;
+  /** Called after `applied`, while reads are withheld. The next entry waits for the result. */
+  readonly check?: (entry: Entry) => Promise<void> | undefined;
   /** Called when everything up to this index is applied, and stored if the state machine is on disk. */
   readonly done: (index: number) => void;
   /** Called when applying has failed. `entry`: the entry on which the state machine threw an error. */
@@ -98,7 +100,10 @@ export class Applier {
     try {
       while (this.#count < this.#slice.length) {
         if (this.#spentMs + clock.now() - began >= turnMs && !replica.pending) return this.#yield();
-        if (!this.#one(this.#slice[this.#count++]!)) return this.#yieldWithin(began);
+        const entry = this.#slice[this.#count++]!;
+        if (!this.#one(entry)) return this.#yieldWithin(began);
+        const checking = this.#isSuspended ? this.#parts.check?.(entry) : undefined;
+        if (checking) return this.#goOnAfter(checking);
       }
       // The state machine has reported damage.
       if (this.#restoring) return;
@@ -174,6 +179,11 @@ export class Applier {
     this.#restoring = Promise.allSettled([this.#restoring, this.#storing]);
     this.#storing = null;
     for (const take of this.#whenStored.splice(0)) take();
+  }
+
+  /** Keeps reads and snapshots away from the state until `resume`, while entries are applied. */
+  withhold(): void {
+    this.#isSuspended = true;
   }
 
   resume(): void {

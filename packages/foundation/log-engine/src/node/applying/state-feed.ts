@@ -10,11 +10,11 @@ import { tooOld } from "../../journal/required-version.ts";
 import type { LogEvents } from "../../replicated-log.ts";
 import type { Snapshots } from "../../snapshots/exchange.ts";
 import type { SnapshotPolicy } from "../../snapshots/policy.ts";
+import type { Digests } from "../digests/digests.ts";
 import type { Opened } from "../open.ts";
 import type { BackPressure } from "../proposals/back-pressure.ts";
 import type { Proposer } from "../proposals/proposer.ts";
 import type { Agreement } from "../repair/agreement.ts";
-import type { DefaultDigests } from "../repair/default-digests.ts";
 import type { Repair } from "../repair/repair.ts";
 import type { Applier } from "./applier.ts";
 import type { ApplyPause } from "./apply-pause.ts";
@@ -27,7 +27,7 @@ export interface FeedParts<Result> {
   readonly proposer: Proposer<Result>;
   readonly snapshots: Snapshots;
   readonly agreement: Agreement;
-  readonly digests: DefaultDigests | undefined;
+  readonly digests: Digests | undefined;
   readonly policy: SnapshotPolicy;
   readonly repair: Repair;
   readonly pressure: BackPressure;
@@ -63,6 +63,7 @@ export class StateFeed<Message, Command, Result, Query, Answer> {
     this.#passedIndex = entries.at(-1)?.index ?? this.#passedIndex;
     if (repair.isActive) return repair.take(entries);
     this.#slice = entries;
+    this.#parts.digests?.replay.begin();
     if (entries[0]?.index === 1) this.#begin(entries[0], entries);
     else pausing.apply(entries);
   }
@@ -94,7 +95,7 @@ export class StateFeed<Message, Command, Result, Query, Answer> {
   }
 
   beginRepair(error: Error, majority?: readonly NodeId[]): void {
-    const { isClosed, repair, fail, pausing, agreement, snapshots, pressure } = this.#parts;
+    const { isClosed, repair, fail, pausing, digests, snapshots, pressure } = this.#parts;
     if (isClosed()) return;
     if (isDiskFull(error) && !repair.outlasts(error)) return fail(error);
     const slice = this.#slice;
@@ -104,7 +105,8 @@ export class StateFeed<Message, Command, Result, Query, Answer> {
       this.#opened.durable.firstState?.forget();
       pausing.stop();
       pausing.restoring();
-      agreement.forgetOwn();
+      digests?.replay.stop();
+      digests?.forgetOwn();
       snapshots.withdraw();
     }
     // A `StateMachineError` would tell the operator that the member has stopped.
@@ -175,6 +177,8 @@ export class StateFeed<Message, Command, Result, Query, Answer> {
         else fail(unread || isDiskFull(error) ? error : thrown(error));
       },
     );
+    this.#parts.digests?.replay.end();
+    this.#parts.digests?.forgetOwn();
   }
 
   /** A state machine cannot recognize the commands of its later versions, so the log names them. Throws `NewerDataError`. */
@@ -197,8 +201,7 @@ export class StateFeed<Message, Command, Result, Query, Answer> {
       agreement.askEarly();
     } else if (entry.origin === this.#opened.host.id) proposer.answer(entry.id, outcome as Outcome<Result>);
     else proposer.passed(entry.data.length);
-    if (outcome && !isRepeated) this.#parts.digests?.applied(entry);
-    if (!isRepeated && entry.index % this.#opened.limits.digestEntries === 0) agreement.applied(entry.index);
+    if (!isRepeated) this.#parts.digests?.applied(entry);
   }
 
   onDone(index: number): void {

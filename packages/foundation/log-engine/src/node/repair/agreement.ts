@@ -10,19 +10,13 @@ export interface AgreementParts {
   readonly group: string;
   readonly clock: Clock;
   readonly errors: LogErrors;
-  readonly replica: Pick<Replica<never, unknown, never, unknown>, "version" | "level" | "digest">;
+  readonly replica: Pick<Replica<never, unknown, never, unknown>, "version" | "level">;
   readonly stateMachine?: object;
   /** All other members except the witness, which has no state. */
   readonly others: () => readonly NodeId[];
   /** Resolves once `others` is up to date. */
   readonly barrier?: (wait: Wait) => Promise<void>;
   readonly send: (to: NodeId, report: MachineWord) => void;
-  /** Whether that member's state has other fields than this member's, because their programs differ. */
-  readonly hasOtherFields?: (report: MachineWord) => boolean;
-  /** Called when members with the same applied entries have different states. `isHere`: this member is in the minority. */
-  readonly differs: (index: number, members: readonly NodeId[], isHere: boolean) => void;
-  /** Called when all members have reported their digests, and no state has a majority. */
-  readonly split?: (index: number) => void;
 }
 
 /** The time between two requests to members that have not reported yet which commands they can apply. */
@@ -30,20 +24,15 @@ const askEveryMs = 100;
 /** A member's report is requested again once it is this old. Commands do not wait for the new report. */
 const recentMs = 10_000;
 const silentMs = 1_000;
-/** Digests are kept and compared for this many of the latest indexes. */
-const keptMax = 8;
 const pauseEnded = new Error("The pause has ended.");
 
 /**
  * The information that members exchange about their state machines. Before a new kind of command gets into the log, every
- * member must have reported that it can apply the command. Otherwise a member would stop or diverge. Members also exchange
- * digests of their states from time to time, to find members that have diverged.
+ * member must have reported that it can apply the command. Otherwise a member would stop or diverge.
  */
 export class Agreement {
   readonly #parts: AgreementParts;
   readonly #versions: Map<NodeId, { readonly version: number; readonly at: number }> = new Map();
-  /** The members' digests after each of the latest entries, by index. This member's own digest has the key "". */
-  readonly #digests: Map<number, Map<NodeId, string>> = new Map();
   readonly #barrier: VersionBarrier | undefined;
   /** The callers share one timer, because separate timers for the same time could reorder their commands. */
   readonly #pauses: Waiting<never>;
@@ -131,7 +120,7 @@ export class Agreement {
     if (replica.version <= replica.level) return;
     for (const id of others())
       if ((this.#versions.get(id)?.version ?? -1) < replica.version)
-        send(id, { version: replica.version, asks: true, index: 0, digest: "" });
+        send(id, { version: replica.version, asks: true });
   }
 
   #isRecent(id: NodeId, now: number): boolean {
@@ -145,52 +134,14 @@ export class Agreement {
     for (const id of others()) {
       const { version } = this.#versions.get(id) ?? {};
       if (!this.#isRecent(id, now) || version === undefined || version < replica.version)
-        send(id, { version: replica.version, asks: true, index: 0, digest: "" });
+        send(id, { version: replica.version, asks: true });
     }
   }
 
-  /** Called when another member has reported which commands it can apply, possibly with a digest of its state. */
-  reported(from: NodeId, report: MachineWord): void {
-    const { version, asks, index, digest } = report;
-    const { clock, replica, send, hasOtherFields } = this.#parts;
+  /** Called when another member has reported which commands it can apply. */
+  reported(from: NodeId, { version, asks }: MachineWord): void {
+    const { clock, replica, send } = this.#parts;
     this.#versions.set(from, { version, at: clock.now() });
-    if (asks) send(from, { version: replica.version, asks: false, index: 0, digest: "" });
-    // Another release may have another digest of a correct state.
-    if (index > 0 && version === replica.version && !hasOtherFields?.(report))
-      this.#compare(index, from, digest);
-  }
-
-  /** Sends the digest of this member's state at `index` to the other members. */
-  applied(index: number): void {
-    const { others, replica, send } = this.#parts;
-    const digest = replica.digest();
-    if (digest === undefined) return;
-    for (const id of others()) send(id, { version: replica.version, asks: false, index, digest });
-    this.#compare(index, "", digest);
-  }
-
-  /** Called when this member's state was replaced, so that its earlier digests no longer count. */
-  forgetOwn(): void {
-    for (const digests of this.#digests.values()) digests.delete("");
-  }
-
-  #compare(index: number, member: NodeId, digest: string): void {
-    const digests = this.#digests.get(index) ?? new Map<NodeId, string>();
-    this.#digests.set(index, digests.set(member, digest));
-    while (this.#digests.size > keptMax) this.#digests.delete(Math.min(...this.#digests.keys()));
-    const own = digests.get("");
-    if (own === undefined) return;
-    const membersWith = (one: string): NodeId[] =>
-      [...digests.keys()].filter((id) => digests.get(id) === one);
-    const most = (this.#parts.others().length + 1) / 2;
-    const states = new Set(digests.values());
-    if (digests.size >= 2 * most && [...states].every((one) => membersWith(one).length <= most))
-      this.#parts.split?.(index);
-    for (const other of states) {
-      if (other === own || !(member === "" || digest === other || digest === own)) continue;
-      const members = membersWith(other);
-      if (members.length > most) this.#parts.differs(index, members, true);
-      else if (member === "" || members.includes(member)) this.#parts.differs(index, members, false);
-    }
+    if (asks) send(from, { version: replica.version, asks: false });
   }
 }

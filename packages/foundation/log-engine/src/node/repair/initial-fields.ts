@@ -3,7 +3,10 @@ import type { StateMachine } from "@coterie/state-machine";
 import type { MachineWord } from "../../gen/log.ts";
 import { warnOfMachine } from "../../warn.ts";
 
-export type MachineFields = Pick<StateMachine<never, unknown>, "version" | "fieldHashes" | "hasAddedFields">;
+export type MachineFields = Pick<
+  StateMachine<never, unknown>,
+  "version" | "fieldHashes" | "hasAddedFields" | "allowsEarlySnapshot"
+>;
 
 export interface InitialFieldsParts {
   readonly host: Pick<Host, "id" | "clock" | "warn">;
@@ -38,12 +41,6 @@ export class InitialFields {
     if (initialFields === undefined || own.initialFields === undefined)
       return this.#parts.machine?.hasAddedFields?.() === true;
     return initialFields !== own.initialFields && knownFields !== own.knownFields;
-  }
-
-  /** Exchanges reports with the other members. */
-  compare(): void {
-    const { others, ask } = this.#parts;
-    if (this.own.initialFields !== undefined) for (const member of others()) ask(member);
   }
 
   reported(from: NodeId, { version, initialFields }: MachineWord): void {

@@ -79,9 +79,6 @@ const reopenMs = 1_000;
 /** A sender repeats its chunks every second, so on a fast link a longer silence means that the transfer has ended. */
 const silentMs = 2_500;
 const sliceBytes = 65_536;
-/** A member that diverges more often than this in an hour stops, because its state machine is not deterministic. */
-const divergencesMax = 3;
-const hourMs = 3_600_000;
 
 /**
  * Replaces a damaged or diverged state while the member keeps running. The core is not involved: it keeps voting and storing
@@ -94,7 +91,6 @@ export class Repair {
   readonly #parts: RepairParts;
   readonly #waiting: Waiting<void>;
   #fault: Fault | undefined;
-  #divergedAt: readonly number[] = [];
   #cancel: Cancel = () => {};
   #nextWaiter = 1;
   #isStopped = false;
@@ -152,13 +148,6 @@ export class Repair {
       await snapshots.clear();
     }
     return true;
-  }
-
-  /** Whether a member whose state differs from the majority should repair it. Counts the divergence. */
-  admitsDivergence(): boolean {
-    const now = this.#opened.host.clock.now();
-    this.#divergedAt = [...this.#divergedAt.filter((at) => now - at < hourMs), now];
-    return this.#divergedAt.length <= divergencesMax && this.#parts.sources().length > 0;
   }
 
   /**

@@ -1,4 +1,4 @@
-import type { Cancel, NodeId } from "@coterie/host";
+import type { Cancel } from "@coterie/host";
 import { sleepUntil } from "@coterie/node-kit";
 import type { Replica } from "@coterie/state-machine";
 import { isDamage } from "@coterie/storage";
@@ -10,21 +10,16 @@ export interface StateChecksParts {
   readonly replica: Pick<Replica<never, unknown, never, unknown>, "isOnDisk" | "verify">;
   /** How often the state was replaced. */
   readonly restores: () => number;
-  /** Whether a diverged state may be repaired once more. */
-  readonly admitsDivergence: () => boolean;
   /** Whether the error reports a full disk, after which the state can be repaired. */
   readonly outlasts: (error: unknown) => boolean;
-  /** Begins a repair. `majority`: the members whose state is known to be right. */
-  readonly repair: (error: Error, majority?: readonly NodeId[]) => void;
-  readonly failed: (error: Error) => void;
+  readonly repair: (error: Error) => void;
 }
 
-/** Finds out that a member's state is damaged or has diverged, and decides whether it is repaired. */
+/** Finds out that a member's state on disk is damaged, and begins its repair. */
 export class StateChecks {
   readonly #opened: OpenedLog;
   readonly #parts: StateChecksParts;
   readonly #endScrub: Cancel | undefined;
-  #hasWarnedOfSplit = false;
   #isStopped = false;
 
   constructor(opened: OpenedLog, parts: StateChecksParts) {
@@ -48,25 +43,6 @@ export class StateChecks {
       this.repairs(error);
       throw error;
     }
-  }
-
-  /** Called when this member's state differs from that of `members`, who are a majority. */
-  diverged(index: number, members: readonly NodeId[]): void {
-    const { protocol, options } = this.#opened;
-    const { admitsDivergence, repair, failed } = this.#parts;
-    if (!admitsDivergence()) return failed(new protocol.errors.DivergedError(options.group, index, members));
-    const text = `After entry ${index}, the state differs from that of ${members.join(", ")}. Check that the state machine depends only on its commands.`;
-    repair(new Error(text), members);
-  }
-
-  /** Called when the members' states differ, and no state has a majority. */
-  split(index: number): void {
-    const { host, options } = this.#opened;
-    if (this.#hasWarnedOfSplit) return;
-    this.#hasWarnedOfSplit = true;
-    const text = `The members of group ${options.group} have different states after entry ${index}. No state has a majority, so none can be repaired. Check that the state machine depends only on its commands.`;
-    if (host.health) host.health.damaged(text);
-    else host.warn(text);
   }
 
   /** Verifies a state on disk. The pass ends when the state is replaced. */

@@ -5,57 +5,15 @@ import { Agreement } from "../../../src/node/repair/agreement.ts";
 import { limitVersion, presumeVersion } from "../../../src/node/repair/known-versions.ts";
 
 function scene(others, stateMachine = {}) {
-  const [clock, asked, said] = [new ManualClock(1_000_000), [], []];
-  const replica = { version: 2, level: 0, digest: () => "x" };
+  const [clock, asked] = [new ManualClock(1_000_000), []];
+  const replica = { version: 2, level: 0 };
   const agreement = new Agreement({
     ...{ clock, errors, replica, stateMachine, others: () => [...others] },
     send: (to, { asks }) => asks && asked.push(to),
-    differs: (index, members, isHere) => said.push(`${index} ${members.sort()}${isHere ? " here" : ""}`),
-    split: (index) => said.push(`${index} split`),
   });
-  const report = (from, fields) => agreement.reported(from, { version: 2, index: 0, digest: "", ...fields });
-  return { clock, replica, agreement, asked, said, report };
+  const report = (from, fields) => agreement.reported(from, { version: 2, ...fields });
+  return { clock, replica, agreement, asked, report };
 }
-
-const orders = (items) =>
-  items.length === 0
-    ? [[]]
-    : items.flatMap((item, i) => orders(items.toSpliced(i, 1)).map((rest) => [item, ...rest]));
-
-test("a member learns whether it is in the minority, for all digests and in whatever order they arrive", (t) => {
-  const wrong = [];
-  for (const others of ["b", "bc", "bcd", "bcde"])
-    for (let drawn = 0; drawn < 3 ** others.length; drawn++) {
-      const digests = [...others].map((_, i) => "xyz"[Math.floor(drawn / 3 ** i) % 3]);
-      const count = (one) => ["x", ...digests].filter((digest) => digest === one).length;
-      const majority = [..."xyz"].find((one) => 2 * count(one) > others.length + 1);
-      for (const order of orders(["own", ...others.slice(0, 2)])) {
-        const { agreement, said, report } = scene(others);
-        for (const id of [...others.slice(2), ...order])
-          if (id === "own") agreement.applied(7);
-          else report(id, { index: 7, digest: digests[others.indexOf(id)] });
-        const text = said.join(";");
-        const named = [...others].filter((id) =>
-          said.some((one) => one.split(" ")[1].split(",").includes(id)),
-        );
-        const isRight =
-          text.includes("here") === (majority === "y" || majority === "z") &&
-          text.includes("split") === (majority === undefined) &&
-          `${named}` === `${[...others].filter((_, i) => digests[i] !== "x")}`;
-        if (!isRight) wrong.push(`${digests} in the order ${order}: ${text}`);
-      }
-    }
-  t.deepEqual(wrong, []);
-});
-
-test("digests are compared for the latest eight indexes, and not with a state that was replaced", (t) => {
-  const { agreement, said, report } = scene("bc");
-  for (let index = 1; index <= 9; index++) agreement.applied(index);
-  for (const index of [1, 2, 9]) report("b", { index, digest: "y" });
-  agreement.forgetOwn();
-  report("c", { index: 9, digest: "y" });
-  t.deepEqual(said, ["2 b", "9 b"]);
-});
 
 test("a presumed version counts only for a member that stays silent", async (t) => {
   for (const [presumed, answer, expected] of [

@@ -1,4 +1,6 @@
 // A whole member finds damage or a divergence, and repairs itself while callers use it.
+
+import { textHash } from "@coterie/state-machine/internal";
 import { outcomeOf } from "@coterie/test-support";
 import test from "ava";
 import { damage, Group, spoil } from "../../support/hand-group.ts";
@@ -136,7 +138,10 @@ test("entries that commit during a rebuild are applied after it, and a pause cop
   t.is(copy.is, "pending");
   t.is(await group.result(node.read(null)), "xy");
   const digests = group.sent.filter(({ from, message }) => from === "b" && message.body?.$case === "machine");
-  t.deepEqual([...new Set(digests.map(({ message }) => message.body.value.digest))], ["xy"]);
+  t.deepEqual(
+    [...new Set(digests.map(({ message }) => message.body.value.digest.digest.parts[0].hashes[0]))],
+    [textHash("xy")],
+  );
   t.not(copy.is, "pending");
 });
 
@@ -183,7 +188,7 @@ test("a member that finds damage stops sending its state", async (t) => {
   await group.close();
 });
 
-test("a member that differs from the majority takes its state three times, and then stops", async (t) => {
+test("a member that differs from the majority takes its state three times, and then refuses calls for the rest of the hour", async (t) => {
   const group = await Group.of("abc", { digestEntries: 2 });
   const { node, machine, host } = group.c;
   for (let times = 1; times <= 3; times++) {
@@ -196,11 +201,14 @@ test("a member that differs from the majority takes its state three times, and t
         group.channels.get("c raft/g/snapshots").receiver(from, message);
     t.deepEqual([node.seen.restored.length, node.status().isRepairing], [times, undefined]);
   }
-  t.deepEqual(group.a.node.seen.diverged[0], { index: 2, members: ["c"] });
+  t.deepEqual(group.a.node.seen.diverged[0], { index: 1, members: ["c"] });
   machine.text += "(wrong)";
   await group.write("xy");
-  t.like(node.failure, { name: "DivergedError", index: 8 });
-  t.deepEqual([host.failed.aborted, group.a.node.seen.restored], [false, []]);
+  await t.throwsAsync(node.read(null, { consistency: "stale" }), { name: "DivergedError" });
+  t.deepEqual([node.failure, host.failed.aborted, group.a.node.seen.restored], [null, false, []]);
+  group.clock.time += 3_600_000;
+  await group.clock.pass(5_000);
+  t.is(await group.result(node.read(null)), "xy".repeat(4));
   await group.close();
 });
 
@@ -223,13 +231,25 @@ test("a member that trusts no other stops if it has diverged, or if its log cann
   await group.close();
 });
 
-test("if no state has a majority, each member warns once and keeps its state", async (t) => {
+test("in a group from before 2.0 whose states have never agreed, each member warns once and keeps its state", async (t) => {
   const group = await Group.of("ab", { digestEntries: 1, prepare: ({ a }) => delete a.host.health });
   group.b.machine.text = "(other)";
   await group.write("xyz");
   for (const { host, node } of group.members) {
-    t.regex(host.said.join("\n"), /^.*No state has a majority.*$/);
-    t.deepEqual(node.seen.restored, []);
+    t.regex(host.said.join("\n"), /^.*have diverged.*Both keep running.*$/);
+    t.deepEqual([node.seen.restored, node.status().isDiverged], [[], undefined]);
+  }
+});
+
+test("once the states of such a group have agreed after a query, a difference makes calls fail", async (t) => {
+  for (const isQueried of [false, true]) {
+    const group = await Group.of("ab", { digestEntries: 1 });
+    if (isQueried) await group.result(group.a.node.read(null));
+    await group.write("x");
+    group.b.machine.text = "(other)";
+    await group.write("y");
+    t.is(group.a.node.status().isDiverged ?? false, isQueried);
+    await group.close();
   }
 });
 

@@ -180,15 +180,8 @@ test("a diverged member asks the majority in turn and less and less often, and t
   t.deepEqual([member.health.problems, clock.alarms.size], [[], 0]);
 });
 
-test("a member may diverge three times in an hour, and fails if no member can have a good copy", async (t) => {
-  const { clock, repair } = new Member();
-  const admitsAfter = (minutes) => {
-    clock.time += minutes * 60_000;
-    return repair.admitsDivergence();
-  };
-  t.deepEqual([0, 20, 20, 20, 19].map(admitsAfter), [true, true, true, true, false]);
+test("a repair fails if no member can have a good copy", async (t) => {
   const alone = new Member({ canClear: false, sources: [] });
-  t.false(alone.repair.admitsDivergence());
   alone.begin();
   await alone.clock.pass(0);
   t.is(alone.failures[0].name, "StateCorruptError");

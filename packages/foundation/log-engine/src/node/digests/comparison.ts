@@ -1,0 +1,69 @@
+import type { NodeId } from "@coterie/host";
+import { digestsAgree } from "@coterie/state-machine/internal";
+import type { Digest } from "../../gen/log.ts";
+
+/** What the known digests of one entry say about this member's state. */
+export interface Verdict {
+  /**
+   * `right`: most voters have this state. `wrong`: most have one other state. `split`: all voters have reported, and no state has
+   * a majority. `open`: further reports will tell.
+   */
+  readonly type: "right" | "wrong" | "split" | "open";
+  /** The other members that have this member's state, and those that have another. */
+  readonly equal: readonly NodeId[];
+  readonly differing: readonly NodeId[];
+  /** For `wrong`: the voters with the majority's state. */
+  readonly majority?: readonly NodeId[];
+}
+
+const keptMax = 8;
+
+/** The latest digests of each member, including this one. */
+export class Comparison {
+  readonly #id: NodeId;
+  readonly #latest: Map<NodeId, Digest[]> = new Map();
+
+  constructor(id: NodeId) {
+    this.#id = id;
+  }
+
+  /** Returns false if this is no news. */
+  add(member: NodeId, digest: Digest): boolean {
+    const known = this.find(member, digest);
+    const others = (this.#latest.get(member) ?? []).filter((one) => one !== known);
+    this.#latest.set(member, [digest, ...others].sort((a, b) => b.index - a.index).slice(0, keptMax));
+    return known === undefined || !digestsAgree(known, digest);
+  }
+
+  /** That member's digest that can be compared with this one. */
+  find(member: NodeId, { index, scheme }: Digest): Digest | undefined {
+    return this.#latest.get(member)?.find((one) => one.index === index && one.scheme === scheme);
+  }
+
+  latestOf(member: NodeId): Digest | undefined {
+    return this.#latest.get(member)?.[0];
+  }
+
+  keepOnly(members: readonly NodeId[]): void {
+    for (const id of this.#latest.keys()) if (!members.includes(id)) this.#latest.delete(id);
+  }
+
+  /** `voters`: those that have a state. */
+  judge(own: Digest, voters: readonly NodeId[]): Verdict {
+    const reports = new Map([[this.#id, own]]);
+    for (const id of this.#latest.keys()) {
+      const digest = id === this.#id ? undefined : this.find(id, own);
+      if (digest) reports.set(id, digest);
+    }
+    const holdersOf = (digest: Digest): NodeId[] =>
+      [...reports.keys()].filter((id) => digestsAgree(digest, reports.get(id)!));
+    const votersOf = (digest: Digest): NodeId[] => holdersOf(digest).filter((id) => voters.includes(id));
+    const isMost = (ids: readonly NodeId[]): boolean => 2 * ids.length > voters.length;
+    const equal = holdersOf(own).slice(1);
+    const differing = [...reports.keys()].slice(1).filter((id) => !equal.includes(id));
+    if (isMost(votersOf(own))) return { type: "right", equal, differing };
+    const majority = differing.map((id) => votersOf(reports.get(id)!)).find(isMost);
+    if (majority) return { type: "wrong", equal, differing, majority };
+    return { type: voters.every((id) => reports.has(id)) ? "split" : "open", equal, differing };
+  }
+}

@@ -1,0 +1,130 @@
+import type { Cancel, Clock } from "@coterie/host";
+import type { Replica } from "@coterie/state-machine";
+import {
+  type DigestRequest,
+  type DigestSteps,
+  type StateDigest,
+  textHash,
+} from "@coterie/state-machine/internal";
+import { type Position, positionOf } from "../../core/log.ts";
+import type { Digest } from "../../gen/log.ts";
+import type { Applier } from "../applying/applier.ts";
+
+export interface HashingParts {
+  readonly clock: Clock;
+  readonly applier: Pick<Applier, "position" | "isIdle" | "isRestoring">;
+  readonly replica: Pick<Replica<never, unknown, never, unknown>, "digest" | "defaultDigest" | "version">;
+  /** A hash of the names in the `initial` of a `stateMachine()`. */
+  readonly initialFields: number | undefined;
+  /** Whether a digest at this moment would be compared or stored. */
+  readonly isWanted: () => boolean;
+  readonly made: (digest: Digest) => void;
+}
+
+/** The first command in each such period of log time is followed by a sample, so all members choose the same command. */
+const sampleMs = 2_000;
+/** The whole state is hashed once it has not changed for this long. */
+const quietMs = 1_000;
+/** Each step, of about a millisecond, postpones the next hash of the whole state by this much. */
+const restMsPerStep = 200;
+const closingStepsMax = 50;
+
+/** Decides when a member computes the digest of its state. */
+export class Hashing {
+  /** Whether the state has answered a query since it was restored. */
+  hasAnswered = false;
+  readonly #parts: HashingParts;
+  #period = -1;
+  #sampledAt = Number.NEGATIVE_INFINITY;
+  #restsUntil = Number.NEGATIVE_INFINITY;
+  #cancel: Cancel | undefined;
+  #isStopped = false;
+
+  constructor(parts: HashingParts) {
+    this.#parts = parts;
+  }
+
+  /** The steps to a digest of the state at the applier's position. They end with undefined if there is none. */
+  *steps(request: DigestRequest): Generator<void, Digest | undefined> {
+    const { applier, replica } = this.#parts;
+    const [position, followsQuery] = [positionOf(applier.position), this.hasAnswered];
+    const steps = replica.defaultDigest?.(request);
+    const digest = steps ? yield* withoutErrors(steps) : this.#programsDigest();
+    return digest && { ...position, followsQuery, ...digest };
+  }
+
+  #programsDigest(): StateDigest | undefined {
+    const { replica, initialFields } = this.#parts;
+    const text = replica.digest();
+    if (text === undefined) return undefined;
+    // Another release may have another digest of a correct state.
+    const scheme = `own ${replica.version}`;
+    const parts = [{ path: 0, isField: true, hashes: [textHash(text)] }];
+    return { scheme, replayScheme: `${scheme} ${initialFields}`, isWhole: true, parts };
+  }
+
+  /** Called right after each command. */
+  applied({ index, time }: Position): void {
+    const period = Math.floor(time / sampleMs);
+    if (period === this.#period) return;
+    this.#period = period;
+    const now = this.#parts.clock.now();
+    // Log time passes quickly while a member catches up.
+    if (now - this.#sampledAt < sampleMs / 4) return;
+    this.#sampledAt = now;
+    this.now({ sampleAt: index });
+  }
+
+  /** Returns false if the digest would take more steps. */
+  now(request: DigestRequest, stepsMax: number = Number.POSITIVE_INFINITY): boolean {
+    if (!this.#parts.isWanted()) return true;
+    const steps = this.steps(request);
+    for (let count = 0; count < stepsMax; count++) if (this.#step(steps)) return true;
+    return false;
+  }
+
+  /** Called when the member closes, between two entries. */
+  last(): void {
+    if (!this.now({}, closingStepsMax)) this.now({ sampleAt: this.#parts.applier.position.index });
+  }
+
+  /** Hashes the whole state once it is quiet. Called after each slice and each restore. */
+  soon(): void {
+    if (this.#cancel || this.#isStopped) return;
+    const { clock, applier } = this.#parts;
+    this.#hashAt(Math.max(clock.now() + quietMs, this.#restsUntil), applier.position, this.steps({}));
+  }
+
+  #hashAt(at: number, position: Position, steps: Iterator<void, Digest | undefined>): void {
+    const { clock, applier, isWanted } = this.#parts;
+    this.#cancel = clock.wake(at, () => {
+      this.#cancel = undefined;
+      if (!applier.isIdle || applier.isRestoring) return;
+      if (applier.position !== position) return this.soon();
+      if (position.index === 0 || !isWanted()) return;
+      this.#restsUntil = Math.max(this.#restsUntil, clock.now()) + restMsPerStep;
+      if (!this.#step(steps)) this.#hashAt(clock.now() + 1, position, steps);
+    });
+  }
+
+  /** Returns whether this was the last step. */
+  #step(steps: Iterator<void, Digest | undefined>): boolean {
+    const next = steps.next();
+    if (next.done && next.value) this.#parts.made(next.value);
+    return next.done === true;
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#cancel?.();
+  }
+}
+
+/** A getter in the state may throw, which the next snapshot reports. */
+function* withoutErrors(steps: DigestSteps): Generator<void, StateDigest | undefined> {
+  try {
+    return yield* { [Symbol.iterator]: () => steps };
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,68 @@
+import type { Clock } from "@coterie/host";
+import type { Digest, DigestRecord } from "../../gen/log.ts";
+import type { GroupJournal } from "../../journal/group-journal.ts";
+
+/** Under load, a digest is stored at most this often. */
+const storeEveryMs = 1_000;
+
+/** What a member remembers of its digests across restarts. */
+export class StoredDigests {
+  readonly #journal: Pick<GroupJournal, "digests" | "noteDigests">;
+  readonly #clock: Clock;
+  #record: DigestRecord;
+  #storedAt = Number.NEGATIVE_INFINITY;
+
+  constructor(journal: Pick<GroupJournal, "digests" | "noteDigests">, clock: Clock) {
+    this.#journal = journal;
+    this.#clock = clock;
+    this.#record = journal.digests ?? { digests: [], wallMs: 0, isEnforced: false, doubtedAt: 0 };
+  }
+
+  get digests(): readonly Digest[] {
+    return this.#record.digests;
+  }
+
+  get wallMs(): number {
+    return this.#record.wallMs;
+  }
+
+  get isEnforced(): boolean {
+    return this.#record.isEnforced;
+  }
+
+  get doubtedAt(): number {
+    return this.#record.doubtedAt;
+  }
+
+  /** The last entry whose effect a digest of the whole state covers. */
+  get coveredIndex(): number {
+    return this.digests.find(({ isWhole }) => isWhole)?.index ?? 0;
+  }
+
+  /** Keeps the latest digest of the whole state, and the latest sample after it. `mayWait`: a later digest will follow. */
+  add(digest: Digest, mayWait: boolean): void {
+    if (mayWait && this.#clock.now() - this.#storedAt < storeEveryMs) return;
+    const whole = this.digests.filter(({ isWhole, index }) => isWhole && index < digest.index);
+    this.replace(digest.isWhole ? [digest] : [...whole, digest]);
+  }
+
+  replace(digests: Digest[]): void {
+    this.#storedAt = this.#clock.now();
+    this.#write({ digests, wallMs: this.#clock.wall() });
+  }
+
+  /** `isKnownAgain`: the next start finds the same reason, so the fact can wait for the next write. */
+  enforce(isKnownAgain = false): void {
+    if (isKnownAgain) this.#record = { ...this.#record, isEnforced: true };
+    else if (!this.isEnforced) this.#write({ isEnforced: true });
+  }
+
+  doubt(doubtedAt: number): void {
+    if (doubtedAt !== this.doubtedAt) this.#write({ doubtedAt });
+  }
+
+  #write(change: Partial<DigestRecord>): void {
+    this.#record = { ...this.#record, ...change };
+    this.#journal.noteDigests(this.#record);
+  }
+}

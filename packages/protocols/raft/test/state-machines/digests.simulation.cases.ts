@@ -1,0 +1,4 @@
+import { createRaft } from "../../src/index.ts";
+import { testDigests } from "../support/digests.ts";
+
+testDigests("Raft", createRaft);

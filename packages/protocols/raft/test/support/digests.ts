@@ -1,0 +1,139 @@
+// Replays and divergence of a `stateMachine()`, on any protocol.
+import { World } from "@coterie/simulation";
+import { stateMachine } from "@coterie/state-machine";
+import test from "ava";
+import { smallJournal } from "./small-journal.ts";
+
+const abc = ["a", "b", "c"];
+
+/** `release` has the options that the next start uses. Its `extra` is what a node adds to each deposit. */
+function banks(create, voters, first = {}) {
+  const release = { extra: () => 0, ...first };
+  const failures = [];
+  const start = async (host) => {
+    const { extra, digest, query = (state) => state.balance, ...options } = release;
+    const apply = (state, amount) => (state.balance += amount + extra(host.id));
+    const machine = stateMachine({ initial: { balance: 0 }, apply, query, digest });
+    const member = await create(host, {
+      ...smallJournal,
+      group: "bank",
+      voters,
+      stateMachine: machine,
+      ...options,
+    });
+    member.on("failed", ({ error }) => failures.push(error));
+    return member;
+  };
+  const world = new World({ seed: 1, nodes: voters, machines: { health: true }, start });
+  const call = (id, act) => world.call(id, act).catch(({ name }) => name);
+  const restart = (id, changes = {}) => {
+    Object.assign(release, changes);
+    world.crash(id, "process");
+    world.start(id);
+    return world.runFor(4_000);
+  };
+  const deposit = async (id = "a", pauseMs = 3_000) => {
+    const result = await call(id, (member) => member.propose(100));
+    await world.runFor(pauseMs);
+    return result;
+  };
+  const read = (id, options) => call(id, (member) => member.read(null, options));
+  const balances = async () => {
+    const all = [];
+    for (const id of voters) all.push(await read(id));
+    return all;
+  };
+  return { world, failures, call, restart, deposit, read, balances };
+}
+
+const own = { a: 1, b: 2, c: 3 };
+const refused = Array(3).fill("DivergedError");
+
+export function testDigests(name, create) {
+  const scene = (title, run) => test(`${name}: ${title}${name === "Raft" ? "" : " [slow]"}`, run);
+
+  scene(
+    "an edit of apply stops the restarted member before it serves, and its data stays right",
+    async (t) => {
+      for (const digest of [undefined, (state) => state.balance]) {
+        const { failures, restart, deposit, read, world } = banks(create, abc, { digest });
+        await deposit();
+        await restart("a", { extra: () => -1, snapshotEntries: 1 });
+        t.like(failures, [{ name: "ChangedReplayError" }]);
+        t.regex(failures[0].message, /edited apply.*add a new command.*COTERIE_ACCEPT_REPLAY=\d{4}-/);
+        t.deepEqual([await read("a", { consistency: "stale" }), await read("b")], ["StoppedError", 100]);
+        await restart("a", { extra: () => 0 });
+        t.deepEqual([await read("a"), failures.length, world.failures], [100, 1, []]);
+      }
+    },
+  );
+
+  scene("the token accepts one changed replay, and always accepts all", async (t) => {
+    const { failures, restart, deposit, read } = banks(create, ["a"]);
+    // The process ends before the state is quiet.
+    await deposit("a", 50);
+    await restart("a", { extra: () => -1 });
+    await restart("a", { acceptReplay: failures[0].token });
+    t.is(await read("a"), 99);
+    await restart("a", { extra: () => -2 });
+    t.deepEqual([await read("a"), failures.length], ["StoppedError", 2]);
+    await restart("a", { acceptReplay: "always" });
+    t.is(await read("a"), 98);
+  });
+
+  scene("after close, a sole member keeps its results through an edit, and one of three stops", async (t) => {
+    for (const [voters, expected] of [
+      [["a"], 200],
+      [abc, "StoppedError"],
+    ]) {
+      const { call, restart, deposit, read } = banks(create, voters);
+      let count = 0;
+      await deposit("a", 0);
+      await deposit("a", 0);
+      await call("a", (member) => member.close());
+      await restart("a", { extra: () => count++ });
+      t.is(await read("a"), expected);
+    }
+  });
+
+  scene("a member that differs from the majority takes its state", async (t) => {
+    const { deposit, balances, world } = banks(create, abc, { extra: (id) => Number(id === "b") });
+    await deposit();
+    t.deepEqual(await balances(), [100, 100, 100]);
+    t.is(world.node("b").metrics().restored_total, 1);
+  });
+
+  scene("without a majority, calls fail until one member's state is chosen", async (t) => {
+    let extra = (id) => own[id];
+    const { deposit, balances, call, restart, world } = banks(create, abc, { extra: (id) => extra(id) });
+    await deposit();
+    t.deepEqual([await balances(), await deposit("b", 0)], [refused, "DivergedError"]);
+    await restart("c");
+    t.deepEqual([await balances(), world.node("c").status().isDiverged], [refused, true]);
+    t.true((await call("a", (member) => Array.fromAsync(member.exportSnapshot()))).length > 0);
+    t.is(await call("b", (member) => member.chooseState()), undefined);
+    await world.runFor(3_000);
+    t.deepEqual(await balances(), [102, 102, 102]);
+    extra = () => 0;
+    for (const id of abc) await restart(id);
+    t.deepEqual([await deposit(), await balances()], [202, [202, 202, 202]]);
+  });
+
+  scene("two members that differ refuse calls until the third decides", async (t) => {
+    const { deposit, balances, read, world } = banks(create, abc, { extra: (id) => Number(id === "b") });
+    await world.runFor(2_000);
+    world.crash("c", "process");
+    await deposit("a", 5_000);
+    t.deepEqual([await read("a"), await read("b")], refused.slice(1));
+    world.start("c");
+    await world.runFor(6_000);
+    t.deepEqual(await balances(), [100, 100, 100]);
+  });
+
+  scene("members that differ find that under constant load", async (t) => {
+    const { deposit } = banks(create, abc, { extra: (id) => own[id] });
+    const results = [];
+    for (let i = 0; i < 10; i++) results.push(await deposit("a", 300));
+    t.is(results.at(-1), "DivergedError");
+  });
+}
