@@ -95,6 +95,11 @@ export interface OnDiskStateMachine<Command, Result, Query = never, Answer = nev
    * interface, for example when the application reads the database directly.
    */
   open(damaged?: (error: Error) => void): Promise<ReplicaRecords>;
+  /**
+   * Whether the state has no data. A member that has applied nothing asks this before it takes the group's state, and otherwise
+   * saves its own state in a file. Default: whether the snapshot is empty, or is an empty array, object, map or set.
+   */
+  isEmpty?(): boolean;
   /** The file or folder of the state, for messages to the operator. */
   readonly path?: string;
   /**
