@@ -4,6 +4,7 @@ import { HardState, type Introduction } from "../gen/leader.ts";
 import { groupIdOf, logIdOf } from "./folders/charter.ts";
 import { startFounding } from "./folders/founding.ts";
 import type { LeaderOptions } from "./leader-options.ts";
+import { promiseMsOf, storedPromiseMs } from "./reads/promises.ts";
 import {
   type LeaderBody,
   type LeaderEffect,
@@ -26,7 +27,8 @@ export class MemberState<Body extends { $case: string; value: unknown }, Own> ex
     if (!options.marksFolder) return;
     const { folder: stored } = HardState.decode(recovered.state ?? new Uint8Array());
     const hasNewMark = stored?.mark !== this.folder.mark;
-    if (hasNewMark || stored?.isRecovered) this.persistence.stateChanged();
+    const promisesMore = promiseMsOf(options) > this.earlierPromiseMs;
+    if (hasNewMark || stored?.isRecovered || promisesMore) this.persistence.stateChanged();
     startFounding(this, recovered.state === null, hasNewMark);
     this.hasNamelessLog = this.folder.isCopy && this.log.lastIndex > 0 && logIdOf(this) === undefined;
   }
@@ -89,6 +91,7 @@ export class MemberState<Body extends { $case: string; value: unknown }, Own> ex
       charter: this.charter,
       joined: this.hasJoined || undefined,
       aloneAt: this.aloneAt,
+      promiseMs: this.options.marksFolder ? storedPromiseMs(this) : undefined,
       continuation: this.continuation,
     }).finish();
 

@@ -39,6 +39,7 @@ import { Proposals } from "./proposals/pending-proposals.ts";
 import { Quiescence } from "./quiescence-state.ts";
 import { Freshness } from "./reads/freshness.ts";
 import { Reads } from "./reads/pending-reads.ts";
+import { usualPromiseMs } from "./reads/promises.ts";
 import { CommitNotices } from "./replication/commit-notices.ts";
 import { Progress } from "./replication/progress.ts";
 
@@ -218,6 +219,8 @@ export abstract class ReplicationState {
   heartbeatDeadline: number = Number.POSITIVE_INFINITY;
   /** After a restart, this node ignores candidates until this time, because it may have followed a leader before. */
   readonly loyalUntil: number;
+  /** The longest promise that an earlier process may have given. */
+  readonly earlierPromiseMs: number;
   /** The time of the leader's last message; -Infinity without a leader. */
   leaderContact: number = Number.NEGATIVE_INFINITY;
   /** Until this time, a leader's lease may rely on this node to support no candidate, whatever hints it gets. */
@@ -339,7 +342,10 @@ export abstract class ReplicationState {
     this.reads = new Reads(first);
     this.freshness = new Freshness(first);
     this.now = now;
-    this.loyalUntil = term > 0 ? now + options.electionTimeoutMs : Number.NEGATIVE_INFINITY;
+    // A node of 1.x has no lease any more, because the upgrade stops all nodes.
+    this.earlierPromiseMs = stored.folder ? (stored.promiseMs ?? usualPromiseMs) : 0;
+    const loyaltyMs = Math.max(options.electionTimeoutMs, this.earlierPromiseMs);
+    this.loyalUntil = term > 0 ? now + loyaltyMs : Number.NEGATIVE_INFINITY;
   }
 
   /** How much of the log is durable. */

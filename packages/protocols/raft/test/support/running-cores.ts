@@ -68,6 +68,11 @@ export class RunningCores extends Cores {
     this.restart(id);
   }
 
+  restartWith(id, options) {
+    this.#disks[id] = { ...this.#disks[id], ...options };
+    this.restart(id);
+  }
+
   adopt(...ids) {
     for (const id of ids) this.restore(id, this.backup(id), true);
     return this;

@@ -13,7 +13,9 @@ export function restartElectionTimer(s: ReplicationState): void {
   const standBack = forgoesPriority(s)
     ? 3 / 2
     : Math.min(s.members.prioritiesAbove(s.id) + turnsBefore(s), 2) / 2;
-  s.electionDeadline = s.now + ms * (1 + s.random.float() * randomRange(s) + standBack);
+  // An earlier process may have promised more than this timeout.
+  const from = Math.max(s.now, s.loyalUntil - ms);
+  s.electionDeadline = from + ms * (1 + s.random.float() * randomRange(s) + standBack);
   if (s.leader !== null) s.electionDeadline += timeoutFor(s, s.leader) - ms;
 }
 
@@ -74,7 +76,8 @@ export function promiseEnd(s: ReplicationState): number {
   const { options, members, loyalUntil, promisedUntil = loyalUntil } = s;
   // A sole voter has no other leader, unless that one is still removing itself.
   const isSettled = !options.marksFolder || members.changedAt <= (s.aloneAt ?? 0) || s.continuesFromCopy;
-  if (!options.leaseReads || (isSettled && isOnlyVoter(s))) return Number.NEGATIVE_INFINITY;
+  if (isSettled && isOnlyVoter(s)) return Number.NEGATIVE_INFINITY;
+  if (!options.leaseReads && s.earlierPromiseMs === 0) return Number.NEGATIVE_INFINITY;
   return Math.max(loyalUntil, promisedUntil);
 }
 

@@ -18,5 +18,5 @@ export function leaseIndex(s: ReplicationState): number | undefined {
   if (leaseReads && s.options.leasesOnDemand)
     s.reads.lease.wantedUntil = s.now + leaseWantedTimeouts * electionTimeoutMs;
   const leads = leaseReads && s.role === "leader" && s.commit >= s.termStart;
-  return leads && s.now < s.reads.lease.until(electionTimeoutMs * (1 - clockDriftMax)) ? s.commit : undefined;
+  return leads && s.now < s.reads.lease.until(electionTimeoutMs, clockDriftMax) ? s.commit : undefined;
 }

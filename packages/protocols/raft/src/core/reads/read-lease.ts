@@ -3,7 +3,7 @@ const roundsMax = 2_048;
 
 /**
  * How long a leader may serve reads without contacting other members (thesis §6.4.1). A quorum that has responded to a
- * heartbeat sent at time t elects no other leader for an election timeout after t. Each member ignores candidates for that long
+ * heartbeat sent at time t elects no other leader for their shortest election timeout after t. Each member ignores candidates for that long
  * after a heartbeat, and also after a restart.
  *
  * This relies on clocks that run at nearly the same rate, and on a leader's clock that never stops. If the hosts cannot
@@ -14,6 +14,8 @@ export class Lease {
   #sent: { readonly round: number; readonly at: number }[] = [];
   #from: number = Number.NEGATIVE_INFINITY;
   #revoked = false;
+  /** The shortest promise that a follower has reported in this term. */
+  #promiseMs: number = Number.POSITIVE_INFINITY;
   /** The latest round that a quorum has responded to. */
   #confirmed = 0;
   /** The latest round for which followers were told that there is no lease. It ends the leases of earlier rounds, too. */
@@ -26,6 +28,7 @@ export class Lease {
     this.#sent = [];
     this.#from = Number.NEGATIVE_INFINITY;
     this.#revoked = false;
+    this.#promiseMs = Number.POSITIVE_INFINITY;
     this.#confirmed = 0;
     this.waivedRound = -1;
   }
@@ -34,6 +37,11 @@ export class Lease {
     // Dropping old rounds is safe: a response to one of them only fails to extend the lease.
     if (this.#sent.length >= roundsMax) this.#sent.splice(0, roundsMax / 2);
     this.#sent.push({ round, at });
+  }
+
+  /** Called for each answer, before it counts. */
+  promised(ms: number): void {
+    this.#promiseMs = Math.min(this.#promiseMs, ms);
   }
 
   /** Called when a quorum has responded to this round or a later one. */
@@ -59,8 +67,9 @@ export class Lease {
     this.#revoked = true;
   }
 
-  /** When the lease ends if followers ignore candidates for `loyaltyMs` on this node's clock. */
-  until(loyaltyMs: number): number {
+  /** When the lease ends on this node's clock. */
+  until(electionTimeoutMs: number, clockDriftMax: number): number {
+    const loyaltyMs = Math.min(electionTimeoutMs, this.#promiseMs) * (1 - clockDriftMax);
     if (this.#confirmed <= this.waivedRound!) return Number.NEGATIVE_INFINITY;
     return this.#revoked ? Number.NEGATIVE_INFINITY : this.#from + loyaltyMs;
   }

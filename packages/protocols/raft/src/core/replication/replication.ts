@@ -9,6 +9,7 @@ import { firstMembersFor, sendHeartbeat } from "../heartbeats.ts";
 import { afterCommit } from "../membership/membership-changes.ts";
 import { hasCommittedOther } from "../membership/recovered-group.ts";
 import { restAnswered, restIfIdle } from "../quiescence.ts";
+import { ownPromise, usualPromiseMs } from "../reads/promises.ts";
 import { confirmReads } from "../reads/reads.ts";
 import type { ReplicationState } from "../replication-state.ts";
 import { sendSnapshot } from "../snapshots/snapshot-transfer.ts";
@@ -150,7 +151,7 @@ function sendProbe(s: ReplicationState, peer: NodeId, progress: Progress): void 
 export function onAppendResponse(s: ReplicationState, from: NodeId, response: AppendResponse): void {
   const progress = s.progress.get(from);
   if (s.role !== "leader" || progress === undefined) return;
-  noteContact(s, progress, response.round);
+  noteContact(s, progress, response);
   if (response.rejected) return onRejected(s, progress, response);
 
   if (response.index > s.log.lastIndex)
@@ -182,7 +183,7 @@ export function onHeartbeatResponse(s: ReplicationState, from: NodeId, response:
   const progress = s.progress.get(from);
   if (s.role !== "leader") return;
   if (progress === undefined) return void s.probed.set(from, s.now);
-  noteContact(s, progress, response.round);
+  noteContact(s, progress, response);
   // The round 0 answers no heartbeat. A quiet leader has all reports, so a further one is late.
   if (response.round > 0 && !s.quiescence.quiet) noteBacklog(s, from, response.applied);
   restAnswered(s, from, response);
@@ -195,10 +196,16 @@ export function onHeartbeatResponse(s: ReplicationState, from: NodeId, response:
 }
 
 /** Records that a follower has responded to a message from this heartbeat round. */
-function noteContact(s: ReplicationState, progress: Progress, round: number): void {
+function noteContact(
+  s: ReplicationState,
+  progress: Progress,
+  response: AppendResponse | HeartbeatResponse,
+): void {
+  const { round, promiseMs = usualPromiseMs } = response;
   progress.lastContact = s.now;
   progress.answeredAt = s.now;
   if (round <= progress.round) return;
+  s.reads.lease.promised(promiseMs);
   progress.round = Math.min(round, s.reads.round);
   confirmReads(s);
 }
@@ -223,7 +230,7 @@ export function onAppendRequest(s: ReplicationState, from: NodeId, request: Appe
   if (contradictsCommit(s, request)) return s.ask({ type: "notice", what: "diverged", peer: from });
   s.leaderCommit = leaderCommit;
   const accept = (index: number): void =>
-    s.sendOnceDurable(from, { $case: "appendResponse", value: accepted(index, round) }, index);
+    s.sendOnceDurable(from, { $case: "appendResponse", value: accepted(s, index, round) }, index);
 
   // Committed entries agree with every later leader's log, and may already be compacted. Respond with the commit index.
   if (prevLogIndex < s.commit) {
@@ -249,7 +256,7 @@ export function onAppendRequest(s: ReplicationState, from: NodeId, request: Appe
   if (s.log.term(prevLogIndex) !== prevLogTerm) {
     const hintIndex = s.log.latestNotAfter(prevLogIndex, prevLogTerm);
     const hintTerm = s.log.term(hintIndex) ?? 0;
-    const value = { rejected: true, index: prevLogIndex, hintIndex, hintTerm, round };
+    const value = { rejected: true, index: prevLogIndex, hintIndex, hintTerm, round, ...ownPromise(s) };
     return s.send(from, { $case: "appendResponse", value });
   }
   appendMissing(s, entries);
@@ -323,8 +330,8 @@ function withheld(entry: Entry): Entry {
   return { index, term, kind: EntryKind.WITHHELD, time, origin: "", id: 0, data: new Uint8Array() };
 }
 
-function accepted(index: number, round: number): AppendResponse {
-  return { rejected: false, index, hintIndex: 0, hintTerm: 0, round };
+function accepted(s: ReplicationState, index: number, round: number): AppendResponse {
+  return { rejected: false, index, hintIndex: 0, hintTerm: 0, round, ...ownPromise(s) };
 }
 
 export function onHeartbeat(s: ReplicationState, from: NodeId, heartbeat: Heartbeat): void {
@@ -335,6 +342,6 @@ export function onHeartbeat(s: ReplicationState, from: NodeId, heartbeat: Heartb
   if (round <= s.answered.round && s.answered.term === s.term && rest !== true) return;
   s.answered = { term: s.term, round };
   const resting = rest === true ? restIfIdle(s, from, leaderCommit) : {};
-  const value = { round, stamp: s.freshness.stamp(s.now), ...resting, ...backlogReport(s) };
+  const value = { round, stamp: s.freshness.stamp(s.now), ...resting, ...backlogReport(s), ...ownPromise(s) };
   s.send(from, { $case: "heartbeatResponse", value });
 }
