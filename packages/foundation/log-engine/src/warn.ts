@@ -35,19 +35,3 @@ export function warnOfFields(
     last = text;
   };
 }
-
-/** The first member that has used each instance, or null after the warning. */
-const users: WeakMap<object, string | null> = new WeakMap();
-
-/** It is no error, because a state machine may have no state. */
-export function warnIfShared(host: Pick<Host, "id" | "warn">, group: string, instance: object): void {
-  const user = `group ${group} on ${host.id}`;
-  const first = users.get(instance);
-  if (first === undefined) users.set(instance, user);
-  if (!first || first === user) return;
-  users.set(instance, null);
-  warnOfMachine(
-    host,
-    `The members of ${first} and ${user} share one instance of a state machine, so each changes the other's state. Pass a new instance to each, or give a state machine in memory a method fresh() that returns one.`,
-  );
-}

@@ -89,6 +89,7 @@ export class Feed<Command, Result, Query, Answer> {
           return !this.#isWithin;
         },
       }),
+      ...{ wrapped: inner },
       readsVersion: inner.readsVersion ?? inner.version ?? 0,
       ...(inner.versionOf && { versionOf: (command) => inner.versionOf!(command) }),
       ...(inner.urgencyOf && { urgencyOf: (command) => inner.urgencyOf!(command) }),

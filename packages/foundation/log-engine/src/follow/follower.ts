@@ -26,6 +26,7 @@ import {
   type ForwardRequest,
   type ForwardResponse,
 } from "../gen/follow.ts";
+import { reserveInstance } from "../instances.ts";
 import { inTurns } from "../long-tasks.ts";
 import { StateGate } from "../node/applying/state-gate.ts";
 import type { ProposeOptions, ReadOptions } from "../options.ts";
@@ -108,6 +109,7 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
   readonly #group: string;
   readonly #members: AskedMembers;
   readonly #machine: StateMachine<Command, Result, Query, Answer>;
+  readonly #release: () => void;
   readonly #timeoutMs: number;
   readonly #channels: FollowChannels;
   readonly #ownsChannels: boolean;
@@ -139,6 +141,8 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     this.#host = host;
     this.#group = group;
     this.#machine = atOnce("fresh", stateMachine.fresh?.(), OptionError) ?? stateMachine;
+    const user = `follower of group ${group} on ${host.id}`;
+    this.#release = reserveInstance(this.#machine as object, user, host.failed, OptionError);
     this.#machine.watchFields?.(warnOfFields(host, group));
     this.#timeoutMs = timeoutMs;
     this.#ownsChannels = channels === undefined;
@@ -529,6 +533,7 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    this.#release();
     this.#members[Symbol.dispose]();
     this.#behind.refuseAll(() => new StoppedError(false));
     if (this.#ownsChannels) this.#channels[Symbol.dispose]();

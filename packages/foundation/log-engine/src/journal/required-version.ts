@@ -23,12 +23,14 @@ export class RequiredVersion {
   readonly #host: Pick<Host, "disk" | "warn">;
   readonly #folder: string;
   #version: number;
+  #stored: number;
   #writing: Promise<void> = Promise.resolve();
 
   private constructor(host: Pick<Host, "disk" | "warn">, folder: string, version: number) {
     this.#host = host;
     this.#folder = folder;
     this.#version = version;
+    this.#stored = version;
   }
 
   /** Changes nothing on the disk. Throws the disk's errors. */
@@ -44,17 +46,27 @@ export class RequiredVersion {
   /** Stores a higher version in the background. After a crash or an error, the next start applies the commands and stores it. */
   raise(version: number): void {
     if (version <= this.#version) return;
-    this.#version = version;
+    this.ensure(version)?.catch((error: unknown) =>
+      this.#host.warn(`${this.#folder}/needs-version-${version} could not be created: ${errorText(error)}`),
+    );
+  }
+
+  /** Like `raise`, but returns a promise unless the version is stored. It rejects with the disk's errors. */
+  ensure(version: number): Promise<void> | undefined {
+    if (version <= this.#stored) return undefined;
+    this.#version = Math.max(this.#version, version);
     const { disk } = this.#host;
-    const path = `${this.#folder}/needs-version-${version}`;
-    const write = async (): Promise<void> => {
+    const written = this.#writing.then(async () => {
+      if (version <= this.#stored) return;
       await disk.createFolder(this.#folder);
-      await (await disk.open(path, { create: true }))[Symbol.asyncDispose]();
+      await (await disk.open(`${this.#folder}/needs-version-${version}`, { create: true }))[
+        Symbol.asyncDispose
+      ]();
       await disk.syncFolder(this.#folder);
-    };
-    this.#writing = this.#writing
-      .then(write)
-      .catch((error: unknown) => this.#host.warn(`${path} could not be created: ${errorText(error)}`));
+      this.#stored = version;
+    });
+    this.#writing = written.catch(() => {});
+    return written;
   }
 
   /** Resolves once the version is stored. */

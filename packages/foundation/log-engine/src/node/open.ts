@@ -4,12 +4,13 @@ import { atOnce, sessionLimits } from "@coterie/state-machine/internal";
 import type { openJournal } from "@coterie/storage";
 import type { Codec } from "@coterie/transport";
 import type { Bootstrap, SessionLimits } from "../gen/log.ts";
+import { reserveInstance } from "../instances.ts";
 import { type Durable, openDurable } from "../journal/durable.ts";
 import { Checks, type Limits, type LogOptions } from "../options.ts";
 import { checkedIsMember, ofMembers } from "../outsiders.ts";
 import type { Protocol } from "../protocol.ts";
 import { nothing } from "../snapshots/witness.ts";
-import { warnIfShared, warnOfFields } from "../warn.ts";
+import { warnOfFields } from "../warn.ts";
 import type { MachineFields } from "./repair/initial-fields.ts";
 
 /** A group's opened folder, independent of its command type. */
@@ -63,6 +64,8 @@ export interface Opened<Message, Command, Result, Query, Answer> extends OpenedL
   readonly options: LogOptions<Command, Result, Query, Answer>;
   readonly replica: Replica<Command, Result, Query, Answer>;
   readonly channel: Channel<Message>;
+  /** Lets another member use the instance of the state machine. */
+  readonly release: () => void;
   /** Whether the state machine has a `digest`, or is a `stateMachine()`. */
   readonly hasDigest: boolean;
   /** This member holds no state. */
@@ -119,12 +122,20 @@ export async function openLog<Message, Command, Result, Query, Answer, Node>(
         `${node} sends messages as a member of group ${options.group}, and they are ignored, because isMember does not accept it. If it should be a member, accept it there; for coordination, in the option rights.`,
       ),
   );
+  let release = (): void => {};
   try {
+    const user = `${protocol.name} group ${options.group} on ${host.id}`;
+    if (!isWitness)
+      release = reserveInstance(
+        (inMemory ?? machine) as object,
+        user,
+        host.failed,
+        protocol.errors.OptionError,
+      );
     const inbox = machine.isOnDisk ? machine.fileTransfer?.inbox : undefined;
     const durable = await openDurable(host, protocol, bootstrap, limits, replica, parts.openJournal, inbox);
     try {
       const { epoch } = durable.journal;
-      if (!isWitness) warnIfShared(host, options.group, inMemory ?? machine);
       return await make({
         host,
         epoch,
@@ -134,6 +145,7 @@ export async function openLog<Message, Command, Result, Query, Answer, Node>(
         replica,
         durable,
         channel,
+        release,
         hasDigest: (inMemory ?? machine).digest !== undefined || replica.defaultDigest !== undefined,
         isWitness,
         usesAddedFields,
@@ -149,6 +161,7 @@ export async function openLog<Message, Command, Result, Query, Answer, Node>(
     }
   } catch (error) {
     channel[Symbol.dispose]();
+    release();
     throw error;
   }
 }

@@ -216,6 +216,8 @@ export class SnapshotPolicy {
     await durable.journal.mark(meta);
     host.reach(`${name}:after-mark`);
     await durable.refused?.remove();
+    // Until now, the copy has shown which version a restored state needs.
+    await durable.required.ensure(meta.version ?? 0);
     await this.#parts.snapshots.dropCopies(meta.index);
     this.#marking = null;
     this.#taken(meta.index);

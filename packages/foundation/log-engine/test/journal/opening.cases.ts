@@ -160,6 +160,25 @@ test("an older state machine refuses a newer snapshot, even if the note of the v
   t.is(group.a.node.status().requiredVersion, 1);
 });
 
+test("a state on disk is stored only after the note of its version, and a failed note stops the member", async (t) => {
+  for (const fails of [false, true]) {
+    const group = await Group.of("a", { isOnDisk: true });
+    const { host, machine, node } = group.a;
+    const [{ syncFolder }, events] = [host.disk, []];
+    host.disk.syncFolder = async (folder) => {
+      await group.clock.sleep(5);
+      if (fails) throw new Error("no disk");
+      events.push("note");
+      return syncFolder.call(host.disk, folder);
+    };
+    machine.versionOf = () => 1;
+    machine.enter = (method) => method === "store" && events.push(method);
+    node.propose("x").catch(() => {});
+    await group.clock.pass(200);
+    t.deepEqual([events, host.failed.aborted], [fails ? [] : ["note", "store"], fails]);
+  }
+});
+
 test("the highest required version counts, and a failed note does not keep later ones from being written", async (t) => {
   const said = [];
   const host = { disk: memoryDisk(), warn: (text) => said.push(text) };

@@ -32,7 +32,7 @@ function member({ isOnDisk = false, bytes = 0, options = { snapshotEntries: 100 
         protocol: { errors },
         replica,
         options,
-        durable: { snapshots: store, journal },
+        durable: { snapshots: store, journal, required: { ensure() {} } },
       },
       limits: { snapshotEntries: 100, snapshotBytes: 1e6, trailingEntries: 2, trailingBytes: 1e6, ...limits },
     },

@@ -1,9 +1,11 @@
 import { withHost } from "@coterie/host";
+import { followLog, openFollowed } from "@coterie/log-engine";
 import { Registers } from "@coterie/log-engine/contract";
 import { divertWarnings } from "@coterie/node-kit";
 import { World } from "@coterie/simulation";
 import { json, values } from "@coterie/state-machine";
 import test from "ava";
+import { warnOfMachine } from "../../../../foundation/log-engine/src/warn.ts";
 import { createRaft, createRaftGroups, OptionError, recoverQuorum } from "../../src/index.ts";
 import { all, list, scene } from "../support/beginning.ts";
 import { smallJournal } from "../support/small-journal.ts";
@@ -43,13 +45,19 @@ test("isMember may return a truthy value, but no promise", async (t) => {
   t.regex(world.failures[0].error.message, /isMember/);
 });
 
-test("an instance may serve its group again, but a second group causes a warning", (t) =>
+test("an instance serves one member or follower at a time", (t) =>
   onHost(async (host) => {
-    const [stateMachine, warnings] = [instance(), []];
-    host.warn = (text) => warnings.push(text);
-    for (const group of ["g", "g", "h", "i"]) await (await open(host, { group, stateMachine })).close();
-    t.is(warnings.length, 1);
-    t.regex(warnings[0], /group h on n1 share one instance/);
+    const stateMachine = instance();
+    const refusal = {
+      name: "OptionError",
+      message: /group g on n1 and the .* h on n1 have the same instance/,
+    };
+    const first = await open(host, { group: "g", stateMachine });
+    await t.throwsAsync(open(host, { group: "h", stateMachine }), refusal);
+    await t.throwsAsync(openFollowed(host, open, { group: "h", stateMachine }), refusal);
+    t.throws(() => followLog(host, { group: "h", members: ["n1"], stateMachine }), refusal);
+    await first.close();
+    await (await open(host, { group: "h", stateMachine })).close();
   }));
 
 test("a simulated host warns of a missing leader, and the run has the same events as without warnings", async (t) => {
@@ -70,15 +78,10 @@ test("a simulated host warns of a missing leader, and the run has the same event
 test.serial("a simulated host lists a fault of the state machine, and also prints it", async (t) => {
   const printed = [];
   t.teardown(divertWarnings((text) => printed.push(text)));
-  const stateMachine = instance();
-  const start = async (host) => [
-    await open(host, { stateMachine }),
-    await open(host, { group: "h", stateMachine }),
-  ];
-  const world = new World({ seed: 1, nodes: 1, start });
+  const warns = (host) => warnOfMachine(host, "A fault.");
+  const world = new World({ seed: 1, nodes: 1, start: warns });
   await world.run(100);
-  t.regex(printed.join(), /share one instance/);
-  t.regex(world.warnings[0].text, /share one instance/);
+  t.deepEqual([printed.join().includes("A fault."), world.warnings[0].text], [true, "A fault."]);
 });
 
 test("a migration at the start waits for members that were added later", async (t) => {

@@ -28,6 +28,8 @@ export interface ApplierParts {
   readonly applied: (entry: Entry, outcome?: ReturnType<AnyReplica["apply"]>) => void;
   /** Called after `applied`, while reads are withheld. The next entry waits for the result. */
   readonly check?: (entry: Entry) => Promise<void> | undefined;
+  /** A state on disk is stored only once this returns undefined. It is called again after its promise has resolved. */
+  readonly beforeStore?: (() => Promise<void> | undefined) | undefined;
   /** Called when everything up to this index is applied, and stored if the state machine is on disk. */
   readonly done: (index: number) => void;
   /** Called when applying has failed. `entry`: the entry on which the state machine threw an error. */
@@ -107,6 +109,8 @@ export class Applier {
       }
       // The state machine has reported damage.
       if (this.#restoring) return;
+      const noting = this.#parts.beforeStore?.();
+      if (noting) return this.#goOnAfter(noting);
       storing = replica.store(this.#position);
       this.#spentMs += clock.now() - began;
       this.#answerReads();
