@@ -81,7 +81,8 @@ const refusals = {
     "Another change of members is under way, or this leader has not committed anything yet. Try again soon.",
   changed: "The members have changed since you read them. Read them again, then decide.",
   "no-such-configuration": "A group needs at least one voter, and may list each member only once.",
-  witnesses: "A group can have one witness, and needs another voter that can lead.",
+  witnesses:
+    "A group can have one witness, and needs another voter that can lead. Add a witness only once the group has two voters.",
   quorum:
     "commitQuorum must not exceed the number of voters, and cannot be combined with a witness. Pass a suitable `commitQuorum` with the change.",
   "other-kind":

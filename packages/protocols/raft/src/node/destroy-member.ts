@@ -4,29 +4,32 @@ import { destroyLog } from "@coterie/log-engine/internal";
 import { bytesCodec, ChannelInUseError } from "@coterie/transport";
 
 /**
- * Returns the `destroy` of a member that has just opened. `shared` destroys a group in a shared journal. The result does nothing
+ * Returns the `destroy` of a member that has just opened. `shared` destroys a group in a shared journal. The result rejects
  * once the group has been opened again, because the data then belongs to the later member.
  */
 export function destroyerOf(
-  { host, epoch }: Pick<Opened<never, never, never, never, never>, "host" | "epoch">,
+  { host, epoch, protocol }: Pick<Opened<never, never, never, never, never>, "host" | "epoch" | "protocol">,
   folder: string,
   close: () => Promise<void>,
-  shared?: () => Promise<void>,
+  shared?: (check: () => void) => Promise<void>,
 ): () => Promise<void> {
   const name = `${folder}/handles`;
   const opening = nextOpening(host, name);
   opening.end(opening.number);
   let destroyed: Promise<void> | undefined;
 
-  const destroy = async (): Promise<void> => {
-    if (!shared) await close();
-    // A member opens its channel first, so none can open while this call holds the channel.
-    using channel = shared ? undefined : freeChannel(host, folder);
-    if (nextOpening(host, name).last > opening.number || channel === null)
-      return host.warn(
+  const demandLatest = (isOpening = false): void => {
+    if (isOpening || nextOpening(host, name).last > opening.number)
+      throw new protocol.errors.GroupStateError(
         `destroy() has deleted nothing, because ${folder} was opened again. Call it on the latest handle.`,
       );
-    if (shared) return shared();
+  };
+  const destroy = async (): Promise<void> => {
+    if (shared) return shared(demandLatest);
+    await close();
+    // A member opens its channel first, so none can open while this call holds the channel.
+    using channel = freeChannel(host, folder);
+    demandLatest(channel === null);
     await destroyLog(host.disk, folder, epoch);
     await host.register?.release(folder);
   };

@@ -64,7 +64,7 @@ test("a handle destroys only its own group, and close without a name closes all"
     t.is(await next.propose("x"), 1);
     await next.close();
     const reopened = await open(groups);
-    await next.destroy();
+    await t.throwsAsync(next.destroy(), { name: "GroupStateError" });
     t.is(await reopened.propose("x"), 2);
     await reopened.close();
     await reopened.destroy();

@@ -85,10 +85,12 @@ test.serial("addVoter: gives up if every transfer fails [slow]", async (t) => {
 });
 
 test.serial("addVoter: explains mistakes, and changes nothing", async (t) => {
-  const g = await founded((host, options) =>
-    createRaft(host, { ...options, ...(host.id === "n2" && { witness: "n2" }) }),
+  const g = await founded(
+    (host, options) => createRaft(host, { ...options, ...(host.id === "n2" && { witness: "n2" }) }),
+    { nodes: 4 },
   );
   await g.write(1, 1);
+  await g.add("n1", "n4");
   await g.run("n1", (member) => member.addWitness("n2"));
   const { membersIndex } = g.status("n1");
   const wait = { timeoutMs: 500 };

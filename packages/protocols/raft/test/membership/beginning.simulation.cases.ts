@@ -42,7 +42,15 @@ test("a founder with an existing database stops and keeps it, if an empty founde
 
 test("the size of a first entry shows whether it has the state", (t) => {
   for (const n of [0, 2 ** 31]) {
-    const head = { groupId: n, bytes: n, crc32: n, version: n, isOnDisk: n > 0, state: new Uint8Array() };
+    const head = {
+      groupId: n,
+      bytes: n,
+      crc32: n,
+      version: n,
+      isOnDisk: n > 0,
+      enforcesDigests: true,
+      state: new Uint8Array(),
+    };
     t.is(FirstEntry.encode(head).finish().length, firstEntryHeadBytes);
   }
 });

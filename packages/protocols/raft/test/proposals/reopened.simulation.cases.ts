@@ -105,17 +105,17 @@ test("destroy deletes the log of a closed member, and a second call spares a new
 test("destroy on an old handle leaves a member alone that was opened since, or is opening", async (t) => {
   const world = new World<Room>({ seed: 3, nodes: 1, start: (host, ids) => new Room(host, ids).open() });
   await world.until(() => world.node("n1") !== undefined, 10_000);
+  const refusal = { name: "GroupStateError", message: /has deleted nothing/ };
   const value = await ask(world, "n1", async (room) => {
     const first = room.member;
     await first.propose({ key: "kept", value: 1 });
     await room.reopen();
     const second = room.member;
-    await first.destroy();
+    await t.throwsAsync(first.destroy(), refusal);
     await second[Symbol.asyncDispose]();
-    await Promise.all([room.open(), second.destroy()]);
+    await Promise.all([room.open(), t.throwsAsync(second.destroy(), refusal)]);
     await room.reopen();
     return room.member.read("kept");
   });
   t.is(value, 1);
-  t.regex(world.warnings[0].text, /has deleted nothing/);
 });

@@ -523,6 +523,34 @@ export function testFolderRules(name, Core) {
     t.deepEqual([members.markOf("b"), members.markOf("c")], [0, cores.get("c").is.folder.mark]);
   });
 
+  scene("no member is elected during a lease, whatever options the followers have or get", (t) => {
+    const short = { electionTimeoutMs: 300 };
+    for (const [before, after] of [
+      [short],
+      [{ leaseReads: false }],
+      [{}, short],
+      [{}, { leaseReads: false }],
+    ]) {
+      const cores = coresOf();
+      for (const id of "bc") cores.replaceDisk(id, { ...before });
+      cores.start().put("a", "1").run(100);
+      const hasLease = () => cores.get("a").core.leaseIndex(cores.now) !== undefined;
+      t.is(hasLease(), before.leaseReads !== false);
+      cores.filter = (e) => (e.from === "a" || e.to === "a" ? undefined : e);
+      for (const id of after ? "bc" : "") cores.restartWith(id, after);
+      for (const id of "bc") cores.get(id).core.forgetLeader(cores.now);
+      cores.get("b").core.campaign(cores.now);
+      while (cores.leader?.id === "a" || cores.leader === undefined) cores.run(50);
+      t.false(hasLease());
+    }
+  });
+
+  scene("a sole voter cannot add a witness", (t) => {
+    const cores = group(["a"]);
+    const wanted = { voters: [...voters("a"), { id: "b", address: "", witness: true }], learners: [] };
+    t.is(cores.get("a").core.changeMembers(wanted, cores.now), "witnesses");
+  });
+
   scene("a stray leader stops no member, not even while the group has no leader", (t) => {
     const [cores, stray] = [group(), coresOf(["d"]).start("d")];
     stray.get("d").core.changeMembers({ voters: voters("d"), learners: voters(...abc) }, stray.now);

@@ -142,6 +142,8 @@ function refuseWitnesses(members: Members, { voters, learners }: WantedMembers):
   const witnesses = voters.filter(({ witness }) => witness);
   if (witnesses.length > 1 || witnesses.length === voters.length || learners.some(({ witness }) => witness))
     return "witnesses";
+  // Such a pair survives no failure, and is stuck if the voter restarts before the witness has the configuration.
+  if (witnesses.length > 0 && members.voters.length === 1 && voters.length === 2) return "witnesses";
   const turned = [...voters, ...learners].some(
     ({ id, witness = false }) => members.all.includes(id) && members.isWitness(id) !== witness,
   );
