@@ -59,6 +59,10 @@ const colors: Readonly<Record<string, Color>> = {
 /** Ballots are ordered by their number, and then by their node. */
 const ballotOf = ({ number, node }: Ballot): string => `${number}.${node}`;
 const colorOf = (value: Uint8Array): Color => JSON.parse(new TextDecoder().decode(value));
+const colorCodec = {
+  encode: (color: Color) => new TextEncoder().encode(JSON.stringify(color)),
+  decode: colorOf,
+};
 const proposalOf = ({ ballot, value }: Proposal) => ({ ballot: ballotOf(ballot), color: colorOf(value) });
 
 function describe(_: string, { body: { $case: type, value } }: { body: OneOf<unknown> }): Description {
@@ -111,6 +115,7 @@ const choiceOf = (name: string): Choice => ({ name, proposed: new Set(), chosen:
 
 const open = async (host: Host, { name }: Choice): Promise<Inspected> =>
   (await createSynod<Color>(host, {
+    values: colorCodec,
     name,
     acceptors: nodes,
     retryMs: 4_000,

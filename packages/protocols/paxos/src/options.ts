@@ -1,7 +1,7 @@
 import { isNodeId, type NodeId } from "@coterie/host";
 import { type Chosen, chooseOptions, type OptionTable } from "@coterie/node-kit";
 import type { ConsensusGroupsOptions, ConsensusOptions } from "@coterie/raft/internal/leader";
-import { type ByteCodec, json } from "@coterie/state-machine";
+import { type ByteCodec, values } from "@coterie/state-machine";
 import { type Quorums, quorumsOf } from "./core/quorums.ts";
 import { OptionError } from "./errors.ts";
 
@@ -27,7 +27,7 @@ export interface SynodOptions<Value> {
    * their own proposals. Default: none.
    */
   readonly distinguished?: NodeId;
-  /** Encodes values. Default: JSON. */
+  /** Encodes values. Default: `values()`, which also reads JSON. */
   readonly values?: ByteCodec<Value>;
   /**
    * How long a proposer waits for responses before it tries again. The delay grows with each attempt and is partly random.
@@ -44,7 +44,7 @@ const synodTable: OptionTable<SynodOptions<unknown>> = {
   acceptQuorum: { default: 0, min: 0, whole: true },
   prepareQuorum: { default: 0, min: 0, whole: true },
   distinguished: { default: "", is: [(id) => id === "" || isNodeId(id), "be the id of a node"] },
-  values: { default: json<unknown>() },
+  values: { default: values<unknown>() },
   retryMs: { default: 200 },
   timeoutMs: { default: 10_000 },
 };
