@@ -65,11 +65,11 @@ test("a start durably clears a torn mark at the end of an earlier segment", asyn
 
 test("a start durably removes the segments after the last record", async (t) => {
   const disk = forgetful();
-  await (await openNumbered(disk)).journal.append([0, 1].map((i) => record(i, 1_800)));
+  await (await openNumbered(disk, { extent: "none" })).journal.append([0, 1].map((i) => record(i, 1_800)));
   await idle();
   t.is(disk.files().size, 2);
   const next = disk.restart();
-  await openNumbered(next);
+  await openNumbered(next, { extent: "none" });
   t.deepEqual([...next.restart().files().keys()], [first]);
 });
 

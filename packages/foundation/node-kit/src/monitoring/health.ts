@@ -36,8 +36,9 @@ export function journalExtent(host: {
   readonly health?: Health;
   readonly epoch: number;
   readonly restoredAt?: number;
-}): "check" | "reset" | undefined {
-  return host.health && (host.restoredAt === host.epoch ? "reset" : "check");
+}): "check" | "reset" | "none" {
+  if (host.health === undefined) return "none";
+  return host.restoredAt === host.epoch ? "reset" : "check";
 }
 
 /** Returns the listener for `openMirroredFile`, which reports damage only after it has repaired it. */

@@ -4,6 +4,7 @@ import { type Driver, drive } from "../driver.ts";
 import { errorText, StoppedError } from "../errors.ts";
 import type { EnteringGroup, GroupRegister, Registration } from "../host/group-register.ts";
 import type { Host } from "../host/host.ts";
+import { journalExtent } from "../monitoring/health.ts";
 import { jsonCodec } from "../wire/json.ts";
 import { type Call, type Entry, RegisterCore } from "./core.ts";
 import { groupsOnDisk } from "./groups-on-disk.ts";
@@ -22,6 +23,7 @@ interface JournalOptions<Room> {
   readonly codec: Codec<Change>;
   readonly recordBytesMax: number;
   readonly segmentBytes: number;
+  readonly extent: ReturnType<typeof journalExtent>;
   readonly healing: { readonly health: Host["health"]; readonly atOpen: "discard" };
   readonly onFailure: (error: Error) => void;
   readonly room: Room | undefined;
@@ -123,6 +125,7 @@ export class HostRegister<Room = unknown> implements GroupRegister, AsyncDisposa
       codec: jsonCodec(),
       recordBytesMax: 96 * 1024,
       segmentBytes: 256 * 1024,
+      extent: journalExtent(host),
       // An empty register draws a new mark, and finds the groups on the disk.
       healing: { health: host.health, atOpen: "discard" },
       onFailure: (error) => host.fail(error),

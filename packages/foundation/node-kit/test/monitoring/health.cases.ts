@@ -91,7 +91,7 @@ test("only the first start on a copied folder accepts journals as they are", (t)
   const hosts = [{ health, restoredAt: 5 }, { health, restoredAt: 4 }, { health }, { restoredAt: 5 }];
   t.deepEqual(
     hosts.map((host) => journalExtent({ epoch: 5, ...host })),
-    ["reset", "check", "check", undefined],
+    ["reset", "check", "check", "none"],
   );
 });
 

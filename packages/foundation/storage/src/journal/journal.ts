@@ -94,7 +94,7 @@ export async function openJournal(disk: Disk, options: JournalOptions): Promise<
       if (known) demandExtent(folder, known, segments, end);
     });
     const reach = { start: first.base, end: tail.segment.base + tail.offset };
-    const extent = settings.extent && new ExtentFile(disk, folder, hash, reach);
+    const extent = settings.extent === "none" ? undefined : new ExtentFile(disk, folder, hash, reach);
     await extent?.store();
     const files: DiskFile[] = [];
     while (files.length < settings.writesMax) files.push(await disk.open(tail.segment.path));

@@ -48,16 +48,16 @@ export interface JournalOptions {
   /**
    * Keeps the journal's first and last position in the file `extent`, for one more system call per write. With `"check"`, the
    * journal does not open if a segment is missing or was replaced by an older copy. `"reset"` accepts the segments as they are,
-   * for instance in a restored folder. Default: no such file.
+   * for instance in a copy of an open journal. With `"none"`, such a loss goes unnoticed. Default: `"check"`.
    */
-  readonly extent?: "check" | "reset" | undefined;
+  readonly extent?: "check" | "reset" | "none" | undefined;
   /** With `diskRoomOf(host)`, appends wait while the disk is full. Default: they reject with `JournalFullError`. */
   readonly room?: Pick<DiskRoom, "onShortage" | "makeRoom" | "retry"> | undefined;
 }
 
 /** Options with every default filled in. */
-export type JournalSettings = Chosen<Omit<JournalOptions, "now" | "clock" | "extent" | "room">> &
-  Pick<JournalOptions, "now" | "clock" | "extent" | "room">;
+export type JournalSettings = Chosen<Omit<JournalOptions, "now" | "clock" | "room">> &
+  Pick<JournalOptions, "now" | "clock" | "room">;
 
 export function journalSettings(options: JournalOptions): JournalSettings {
   const { folder, replay, identity = "", segmentBytes = 2 ** 24, pendingBytesMax = 2 ** 26 } = options;
@@ -73,9 +73,9 @@ export function journalSettings(options: JournalOptions): JournalSettings {
   demand("identity's length in bytes", identityBytes, 0, identityBytesMax);
   const { clock, now = clock && (() => clock.now()), writesMax = 1 } = options;
   demand("writesMax", writesMax, 1, 4);
-  const { extent, room } = options;
-  if (extent !== undefined && extent !== "check" && extent !== "reset")
-    throw new InvalidOptionError(`extent must be "check" or "reset", not ${String(extent)}`);
+  const { extent = "check", room } = options;
+  if (extent !== "check" && extent !== "reset" && extent !== "none")
+    throw new InvalidOptionError(`extent must be "check", "reset" or "none", not ${String(extent)}`);
   const sizes = { segmentBytes, recordBytesMax, pendingBytesMax, writesMax };
   return { folder, replay, replayReuses, identity, ...sizes, now, clock, extent, room };
 }

@@ -41,7 +41,7 @@ function smallDisk(bytesMax) {
 
 test("a journal that fills its disk continues after each trim, and keeps every acknowledged record", async (t) => {
   const { disk, used } = smallDisk(3 * 8_192);
-  const { journal } = await openNumbered(disk);
+  const { journal } = await openNumbered(disk, { extent: "none" });
   const positions = [];
   let trimmed = 0;
   for (let round = 0; round < 8; round++) {

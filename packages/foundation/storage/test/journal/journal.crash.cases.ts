@@ -199,7 +199,7 @@ test("appends to a full disk are refused without damage, and succeed once there 
   }
   t.is(kept, 4);
   await t.throwsAsync(journal.append([record(kept, 1000)]), { code: "JOURNAL_FULL" });
-  t.deepEqual([...disk.names.keys()], ["journal/0000000000000000.journal"]);
+  t.deepEqual([...disk.names.keys()], ["journal/0000000000000000.journal", "journal/extent"]);
   disk.faults = {};
   await journal.append([record(kept, 1000), record(kept + 1, 1000)]);
   await journal[Symbol.asyncDispose]();

@@ -120,6 +120,8 @@ test("records of a torn write never come back", async (t) => {
   const position = await again.journal.append([record(1, 20), record(2)]);
   const torn = changed(disk.files(), first, (bytes) => bytes.fill(0, position, position + 12 + 20));
   torn.get(first)!.fill(0, position + 32 + 20);
+  // A torn write was never acknowledged, so no extent would cover it.
+  torn.delete("journal/extent");
   const after = new CrashDisk(chance(1), {}, torn);
   const cut = await openNumbered(after);
   t.deepEqual(cut.numbers, [0]);

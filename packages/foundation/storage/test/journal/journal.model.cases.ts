@@ -329,7 +329,7 @@ const settings = fc
     hasLongRecords: fc.boolean(),
     pendingBytesMax: fc.constantFrom(5_000, 2 ** 26),
     writesMax: fc.integer({ min: 1, max: 4 }),
-    extent: fc.constantFrom(undefined, "check"),
+    extent: fc.constantFrom("none", "check"),
     replayReuses: fc.boolean(),
     hasClock: fc.boolean(),
     origin: origins,

@@ -88,7 +88,7 @@ test("a journal that has lost all segments, or all later ones, is refused and no
     await journal[Symbol.asyncDispose]();
     const names = (await disk.list("journal")).filter((name) => name !== "extent");
     for (const name of names.slice(kept)) await disk.remove(`journal/${name}`);
-    await t.throwsAsync(openNumbered(disk, { extent }), {
+    await t.throwsAsync(openNumbered(disk), {
       code: "JOURNAL_CORRUPT",
       message: /file is missing/,
     });

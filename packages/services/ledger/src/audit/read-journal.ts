@@ -26,6 +26,8 @@ export async function readJournal(disk: Disk, published: number): Promise<Journa
   try {
     const journal = await openJournal(copy, {
       folder: journalFolder,
+      // The files of a running ledger were copied at different times.
+      extent: "reset",
       // Without `segmentBytes`, segments of any size can be read.
       replay: (record) => {
         const { first, entries: recorded } = decodeRecord(record);

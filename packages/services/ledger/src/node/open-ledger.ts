@@ -74,7 +74,7 @@ function replay({ disk, settings }: LedgerEnvironment, merkleLog: MerkleLog): Pr
     folder: journalFolder,
     segmentBytes: settings.segmentBytes,
     // With an older copy of its journal, the ledger would sign other entries in place of entries that it has already signed.
-    extent: settings.sync ? "check" : undefined,
+    extent: settings.sync ? "check" : "none",
     replay: (record) => {
       const { first, entries } = decodeRecord(record);
       if (first > merkleLog.size)
