@@ -56,6 +56,11 @@ export interface HostOptions {
   readonly listen: string;
   /** The folder for all durable data of this node. Created if it does not exist; nothing else may use it. */
   readonly directory: string;
+  /**
+   * Opens the folder even if its file system has no locks. A second process on that folder can then destroy the data. Default:
+   * the environment variable `COTERIE_RISK_UNLOCKED_FOLDER`, or false.
+   */
+  readonly riskUnlockedFolder?: boolean;
   /** The name of the cluster. A folder or a peer with another name is refused. Default: `coterie`. */
   readonly cluster?: string;
   /**
@@ -92,6 +97,7 @@ const optionNames: Readonly<Record<keyof HostOptions, true>> = {
   id: true,
   listen: true,
   directory: true,
+  riskUnlockedFolder: true,
   cluster: true,
   sameClusterOnly: true,
   peers: true,
@@ -110,16 +116,15 @@ function checkOptions(options: HostOptions): void {
       'createHost takes an object of options: { id: "a", listen: "tcp://127.0.0.1:*", directory: "data/a" }.',
     );
   refuseUnknown("createHost", options, optionNames, HostOptionError);
-  const { id, directory, cluster = "coterie", sameClusterOnly = false, peers = {} } = options;
+  const { id, directory, cluster = "coterie", sameClusterOnly, riskUnlockedFolder, peers = {} } = options;
   if (!isNodeId(id)) throw new InvalidNodeIdError(id);
   if (typeof directory !== "string" || directory === "")
     throw new HostOptionError("directory must name the folder for everything durable of this node.");
   if (typeof cluster !== "string" || cluster.length === 0 || cluster.length > 64)
     throw new HostOptionError(`cluster must have 1 to 64 characters, not ${String(cluster)}.`);
-  if (typeof sameClusterOnly !== "boolean")
-    throw new HostOptionError(
-      `sameClusterOnly must be true or false, not ${JSON.stringify(sameClusterOnly)}.`,
-    );
+  for (const [name, value] of Object.entries({ sameClusterOnly, riskUnlockedFolder }))
+    if (value !== undefined && typeof value !== "boolean")
+      throw new HostOptionError(`${name} must be true or false, not ${JSON.stringify(value)}.`);
   if (typeof peers !== "object" || peers === null || Array.isArray(peers))
     throw new HostOptionError('peers must map node ids to addresses: { b: "tcp://10.0.0.2:7101" }.');
   refuseAsync("disk", options.disk, HostOptionError);
@@ -138,7 +143,7 @@ export type HostHandle = Host & Closable;
 
 /**
  * Creates a host on this machine: ZeroMQ, the files of one folder, the monotonic clock. Throws `HostOptionError`,
- * `InvalidNodeIdError`, `FolderInUseError`, `ForeignFolderError`, `NewerDataError`, and errors of the transport (such as `AddressInUseError`) and
+ * `InvalidNodeIdError`, `FolderInUseError`, `FolderLockError`, `ForeignFolderError`, `NewerDataError`, and errors of the transport (such as `AddressInUseError`) and
  * the disk. If it throws, nothing stays open.
  */
 export async function createHost(
@@ -170,6 +175,7 @@ async function openHost(options: HostOptions, log: Log): Promise<HostHandle> {
     directory,
     (error) => host?.fail(error),
     () => demandOwner(directory, { cluster, id }),
+    options.riskUnlockedFolder,
   );
   try {
     const drawn = randomBytes(8).toString("base64url");

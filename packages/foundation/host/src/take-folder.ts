@@ -19,10 +19,11 @@ export async function takeFolder(
   directory: string,
   lost?: (error: FolderInUseError) => void,
   check?: () => Promise<void>,
+  riskUnlockedFolder?: boolean,
 ): Promise<AsyncDisposable> {
   const disk = fileDisk(directory);
   await demandKnownFormat(disk, directory);
-  const lock = await lockFolder(directory, lost).catch(async (cause: unknown) => {
+  const lock = await lockFolder(directory, lost, { riskUnlockedFolder }).catch(async (cause: unknown) => {
     if (!(cause instanceof FolderInUseError && (await awaitsUpgrade(directory)))) throw cause;
     throw new FolderInUseError(directory, {
       cause,

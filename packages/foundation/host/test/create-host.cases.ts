@@ -1,6 +1,7 @@
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { mock } from "node:test";
 import { fileDisk, lockFolder, openAtomicFile, openJournal } from "@coterie/storage";
 import test from "ava";
 import { formatOf, raiseFormat } from "../src/data-format.ts";
@@ -243,3 +244,20 @@ test("a node warns if it cannot store its cluster's identity", (t) =>
     await t.throwsAsync(host.beginCluster!());
     t.regex(warnings.join(), /cannot store its cluster's identity/);
   }));
+
+test.serial("a host starts on a file system without locks only at its own risk", (t) =>
+  folder(async (directory) => {
+    t.teardown(() => mock.reset());
+    mock.method(process.getBuiltinModule("node:sqlite").DatabaseSync.prototype, "exec", () => {
+      throw Object.assign(new Error("disk I/O error"), { errcode: 10 });
+    });
+    const options = { id: "a", listen, directory };
+    await t.throwsAsync(createHost(options), {
+      name: "FolderLockError",
+      message: /riskUnlockedFolder: true/,
+    });
+    await t.throwsAsync(createHost({ ...options, riskUnlockedFolder: "yes" }), { name: "HostOptionError" });
+    await using host = await createHost({ ...options, riskUnlockedFolder: true });
+    t.is(host.epoch, 1);
+  }),
+);

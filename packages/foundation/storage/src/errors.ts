@@ -317,14 +317,17 @@ export class FolderInUseError extends Error {
 /**
  * The data folder could not be locked, although no other process appears to be using it.
  * - May have happened: not applicable
- * - What to do: Fix the system error reported in `cause`, such as a low limit on open files, and restart the node.
+ * - What to do: Fix the system error reported in `cause`, such as a low limit on open files, and restart the node. On a file
+ *   system without locks, `COTERIE_RISK_UNLOCKED_FOLDER=true` accepts that a second process could destroy the data.
  */
 export class FolderLockError extends Error {
   readonly code = "HOST_FOLDER_LOCK";
   override readonly name = "FolderLockError";
-  constructor(directory: string, options: ErrorOptions) {
+  constructor(directory: string, options: ErrorOptions & { readonly advice?: string }) {
+    const { advice = "check the system's limits, such as open files (ulimit -n), and start again." } =
+      options;
     super(
-      `${directory} could not be locked against other processes: ${(options.cause as Error).message}. Without the lock two nodes could destroy its data: check the system's limits, such as open files (ulimit -n), and start again.`,
+      `${directory} could not be locked against other processes: ${(options.cause as Error).message}. Without the lock two nodes could destroy its data: ${advice}`,
       options,
     );
   }

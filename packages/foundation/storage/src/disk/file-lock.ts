@@ -12,22 +12,24 @@ export interface FileLock extends Disposable {
   readonly path: string;
 }
 
-/** `lost` is called if another process gets the lock although this process has not released it. */
-export function lockFile(path: string, lost: () => void): FileLock | "held by another" | "not possible" {
+/** Returns the error if the file cannot be locked. `lost` is called if another process gets the lock before its release. */
+export function lockFile(path: string, lost: () => void): FileLock | "held by another" | Error {
   const sqlite = loadSqlite();
-  if (sqlite === undefined) return "not possible";
+  if (sqlite === undefined) return new Error("this runtime lacks node:sqlite, which locks the file");
   let database: DatabaseSync | undefined;
   try {
     database = new sqlite.DatabaseSync(path);
+    // A full disk has no room for a journal file.
+    database.exec("PRAGMA journal_mode = MEMORY");
     database.exec("BEGIN EXCLUSIVE");
     return new HeldFile(path, database, lost);
   } catch (error) {
     database?.close();
-    return isBusy(error) ? "held by another" : "not possible";
+    return isBusy(error) ? "held by another" : (error as Error);
   }
 }
 
-/** Returns `undefined` before Node 22.13, where SQLite needs a flag or does not exist. */
+/** Returns `undefined` if the runtime has no SQLite, or a flag has turned it off. */
 function loadSqlite(): typeof import("node:sqlite") | undefined {
   // Node 22 would warn that the module is experimental, and users of this package could do nothing about it.
   const { emitWarning } = process;

@@ -314,17 +314,37 @@ test.serial.runIf(process.platform === "linux")(
     }),
 );
 
-test.serial("where files cannot be locked, a folder opens all the same, and no trial file stays", (t) =>
+test.serial(
+  "where files cannot be locked, a folder opens only at the caller's risk, and no trial file stays",
+  (t) =>
+    folder(async (root) => {
+      t.teardown(() => mock.reset());
+      const { prototype } = process.getBuiltinModule("node:sqlite").DatabaseSync;
+      for (const errcode of [5, 10]) {
+        mock.method(prototype, "exec", () => {
+          throw Object.assign(new Error(), { errcode });
+        });
+        await t.throwsAsync(lockFolder(root), {
+          name: "FolderLockError",
+          message: /RISK_UNLOCKED_FOLDER=true/,
+        });
+        await (await lockFolder(root, undefined, { riskUnlockedFolder: true }))[Symbol.asyncDispose]();
+        process.env.COTERIE_RISK_UNLOCKED_FOLDER = "perhaps";
+        await t.throwsAsync(lockFolder(root), { code: "INVALID_OPTION" });
+        process.env.COTERIE_RISK_UNLOCKED_FOLDER = "true";
+        await (await lockFolder(root))[Symbol.asyncDispose]();
+        delete process.env.COTERIE_RISK_UNLOCKED_FOLDER;
+        t.deepEqual(await readdir(join(root, "host")), ["lock"]);
+        mock.reset();
+      }
+    }),
+);
+
+test.serial("a lock needs no room on the disk", (t) =>
   folder(async (root) => {
-    t.teardown(() => mock.reset());
-    const { prototype } = process.getBuiltinModule("node:sqlite").DatabaseSync;
-    for (const errcode of [5, 10]) {
-      mock.method(prototype, "exec", () => {
-        throw Object.assign(new Error(), { errcode });
-      });
-      await (await lockFolder(root))[Symbol.asyncDispose]();
-      t.deepEqual(await readdir(join(root, "host")), ["lock"]);
-    }
+    await using _ = await lockFolder(root);
+    t.deepEqual(await readdir(join(root, "host")), ["lock"]);
+    t.is(fs.statSync(join(root, "host/lock")).size, 0);
   }),
 );
 
