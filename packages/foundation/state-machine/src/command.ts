@@ -1,4 +1,5 @@
 import { CommandFormatError } from "./errors.ts";
+import { decodeLimits, limitNumbers, limitsBytes, type SessionLimits } from "./sessions/session-limits.ts";
 
 /** The content of a log entry. */
 export type LoggedCommand =
@@ -14,15 +15,17 @@ export type LoggedCommand =
       readonly answered: number;
       readonly command: Uint8Array;
     }
-  /** Opens a session. Its number is the index of this entry. */
-  | { readonly kind: "open" }
+  /** Opens a session with this id. From then on, the limits apply to all sessions. */
+  | { readonly kind: "open"; readonly session: number; readonly limits: SessionLimits }
+  /** Opens a session whose id is the index of this entry. Only old logs have it. */
+  | { readonly kind: "open"; readonly session?: undefined; readonly limits?: undefined }
   | { readonly kind: "close"; readonly session: number };
 
-const kinds = { plain: 0, once: 1, open: 2, close: 3 } as const;
+const kinds = { plain: 0, once: 1, openAtIndex: 2, close: 3, open: 4 } as const;
 
 /*
  * Layout: one byte of kind; `once`: session, sequence, answered (float64 each, little endian: safe integers), then
- * the command; `plain`: the command; `close`: session.
+ * the command; `plain`: the command; `close`: session; `open`: session, then the limits.
  */
 const onceHeaderBytes = 1 + 3 * 8;
 
@@ -73,8 +76,15 @@ export function encodeCommandIn(slabs: Slabs, logged: LoggedCommand): Uint8Array
       bytes.set(logged.command, onceHeaderBytes);
       return bytes;
     }
-    case "open":
-      return Uint8Array.of(kinds.open);
+    case "open": {
+      if (logged.limits === undefined) return Uint8Array.of(kinds.openAtIndex);
+      const bytes = new Uint8Array(9 + limitsBytes);
+      const view = new DataView(bytes.buffer);
+      bytes[0] = kinds.open;
+      setCounter(view, 1, logged.session);
+      for (const [i, limit] of limitNumbers(logged.limits).entries()) view.setFloat64(9 + 8 * i, limit, true);
+      return bytes;
+    }
     case "close": {
       const bytes = new Uint8Array(9);
       bytes[0] = kinds.close;
@@ -98,7 +108,12 @@ export function decodeCommand(bytes: Uint8Array): LoggedCommand {
         answered: counter(view, 17),
         command: bytes.subarray(onceHeaderBytes),
       };
-    case kinds.open:
+    case kinds.open: {
+      const limits = decodeLimits(bytes.subarray(9));
+      if (limits === undefined) break;
+      return { kind: "open", session: counter(view, 1), limits };
+    }
+    case kinds.openAtIndex:
       return { kind: "open" };
     case kinds.close:
       if (bytes.length < 9) break;

@@ -4,7 +4,7 @@ export { type DigestRequest, type DigestSteps, digestsAgree, type StateDigest } 
 export { inOnePiece } from "./replica.ts";
 export { reserveOf, reserveStartOf } from "./reserve.ts";
 export { isResultFailure, isThenable } from "./results.ts";
+export { sessionLimits } from "./sessions/session-limits.ts";
 export { mergeChanges } from "./sessions/session-records.ts";
-export { sessionLimits } from "./sessions/sessions.ts";
 export { textHash } from "./simple/state-hash.ts";
 export { beginSnapshot } from "./snapshots/snapshot-records.ts";

@@ -4,8 +4,9 @@ import type { DigestRequest, DigestSteps } from "./digest.ts";
 import { RecordFormatError, ResultNotKeptError, SnapshotFormatError } from "./errors.ts";
 import type { AppliedPosition, FileTransfer, OnDiskStateMachine, ReplicaRecords } from "./on-disk.ts";
 import { encodeResult, isLostResult, isResultFailure, isThenable, lostResult } from "./results.ts";
+import type { SessionLimits, SessionOptions } from "./sessions/session-limits.ts";
 import { encodeNumbers } from "./sessions/session-table.ts";
-import { type SessionOptions, Sessions } from "./sessions/sessions.ts";
+import { Sessions } from "./sessions/sessions.ts";
 import { SnapshotReader } from "./snapshots/snapshot-reader.ts";
 import { beginSnapshot, withHead } from "./snapshots/snapshot-records.ts";
 import type { LogPosition, StateMachine, Urgency } from "./state-machine.ts";
@@ -33,7 +34,6 @@ const unfinished = new Error("The command needs another step.");
  */
 export class Replica<Command, Result, Query, Answer> {
   readonly #machine: AnyStateMachine<Command, Result, Query, Answer>;
-  readonly #sessionOptions: SessionOptions;
   #sessions: Sessions;
   #isOpen = false;
   #level = 0;
@@ -47,10 +47,10 @@ export class Replica<Command, Result, Query, Answer> {
   /** Called when a state machine on disk has found damage by itself. */
   onDamage: (error: Error) => void = () => {};
 
+  /** `options` apply only until an entry sets the limits. */
   constructor(machine: AnyStateMachine<Command, Result, Query, Answer>, options: SessionOptions = {}) {
     this.#machine = (machine.isOnDisk ? undefined : atOnce("fresh", machine.fresh?.())) ?? machine;
     checkCallbacks(this.#machine);
-    this.#sessionOptions = options;
     this.#sessions = new Sessions(options, machine.isOnDisk);
   }
 
@@ -69,7 +69,7 @@ export class Replica<Command, Result, Query, Answer> {
     this.#isOpen ||= this.canClear;
     const records = await (reopen?.() ?? this.#machine.open((error) => this.onDamage(error)));
     this.#awaited = undefined;
-    if (reopen) this.#sessions = new Sessions(this.#sessionOptions, true);
+    if (reopen) this.#sessions = new Sessions(this.#sessions.presumed, true);
     this.#isOpen = true;
     const position = records.get(positionKey);
     if (position === undefined) return null;
@@ -92,12 +92,17 @@ export class Replica<Command, Result, Query, Answer> {
     return this.#machine.isOnDisk === true && this.#machine.clear !== undefined;
   }
 
+  /** Whether a state on disk says that it has no data. */
+  get isEmpty(): boolean {
+    return this.#machine.isOnDisk === true && unlessPromise("isEmpty", this.#machine.isEmpty?.()) === true;
+  }
+
   /** Returns a state on disk to its initial state, without sessions. */
   async clear(): Promise<void> {
     if (!this.#machine.isOnDisk) return;
     this.#awaited = undefined;
     await this.#machine.clear?.();
-    this.#sessions = new Sessions(this.#sessionOptions, true);
+    this.#sessions = new Sessions(this.#sessions.presumed, true);
   }
 
   /** The check of a state on disk; undefined if the state machine has none. */
@@ -163,7 +168,15 @@ export class Replica<Command, Result, Query, Answer> {
 
   /** The number of unacknowledged results that are stored for each session. */
   get answersMax(): number {
-    return this.#sessions.answersMax;
+    return this.#sessions.limits.answersMax;
+  }
+
+  /**
+   * Replaces the constructor's options. Call this before the first entry.
+   * @internal
+   */
+  presumeLimits(limits: SessionLimits): void {
+    this.#sessions.presumed = limits;
   }
 
   /** If the stored results take more than `bytesMax`, returns the largest sessions. Without them, a quarter of it is free. */
@@ -178,8 +191,8 @@ export class Replica<Command, Result, Query, Answer> {
       case "plain":
         return this.#plain(logged.command, at);
       case "open":
-        this.#sessions.open(at);
-        return { type: "session", session: at.index };
+        if (logged.limits) this.#sessions.limit(logged.limits);
+        return { type: "session", session: this.#sessions.open(logged.session ?? at.index, at) };
       case "close":
         this.#sessions.close(logged.session);
         return { type: "closed" };

@@ -6,14 +6,17 @@ import { bytes, CommandFormatError, decodeCommand, encodeCommand, json, Replica 
 const hex = (value) => Buffer.from(value).toString("hex");
 const command = Uint8Array.of(7, 8);
 const once = { kind: "once", session: 1, sequence: 2, answered: 1, command };
+const limits = { sessionTimeoutMs: 3, sessionsMax: 1, answersMax: 2 };
+const storedLimits = "0000000000000840000000000000f03f0000000000000040";
 
 for (const [logged, stored] of [
   [{ kind: "plain", command }, "000708"],
   [once, "01000000000000f03f0000000000000040000000000000f03f0708"],
   [{ kind: "open" }, "02"],
+  [{ kind: "open", session: 1, limits }, `04000000000000f03f${storedLimits}`],
   [{ kind: "close", session: 3 }, "030000000000000840"],
 ])
-  test(`the encoding of a logged command of kind ${logged.kind} has not changed`, (t) => {
+  test(`the encoding of a logged command of kind ${logged.kind} (${stored.slice(0, 2)}) has not changed`, (t) => {
     t.is(hex(encodeCommand(logged)), stored);
     t.deepEqual(decodeCommand(Buffer.from(stored, "hex")), {
       ...logged,
@@ -23,7 +26,7 @@ for (const [logged, stored] of [
 
 test("a log entry of any kind and length is decoded or refused with a CommandFormatError", (t) => {
   for (let kind = 0; kind < 6; kind++)
-    for (let length = 0; length < 30; length++) {
+    for (let length = 0; length < 35; length++) {
       const entry = new Uint8Array(length).fill(kind, 0, 1);
       const isValid = length > 0 && [true, length >= 25, true, length >= 9][kind];
       if (isValid) t.notThrows(() => decodeCommand(entry));
@@ -55,6 +58,27 @@ class Stored {
     this.calls.close++;
   }
 }
+
+test("the limits of the latest session are stored with the state, and outlast other options", async (t) => {
+  const machine = new Stored();
+  const replica = new Replica(machine);
+  const at = { index: 3, term: 1, time: 0 };
+  const open = (to, session, limits) =>
+    to.apply(encodeCommand({ kind: "open", session, limits }), at).session;
+  const wide = { ...limits, sessionsMax: 3 };
+  t.deepEqual([open(replica, 9, wide), open(replica, 9, wide), open(replica, 5, limits)], [9, 8, 5]);
+  t.is(replica.sessions, 1);
+  await replica.store(at);
+  t.is(hex(machine.records.get("limits")), storedLimits);
+  for (const [key, value] of machine.records) if (value === null) machine.records.delete(key);
+  const [reopened, restored] = [machine, new Stored()].map((one) => new Replica(one, { answersMax: 7 }));
+  await reopened.open();
+  await restored.restore(replica.snapshot(), at);
+  t.deepEqual([reopened.answersMax, restored.answersMax], [2, 2]);
+  t.true(hex((await Array.fromAsync(restored.snapshot()))[0]).endsWith(storedLimits));
+  await restored.restore(new Replica(new Stored()).snapshot(), at);
+  t.is(restored.answersMax, 7);
+});
 
 test("the names and values of the records that are stored with a state on disk have not changed", async (t) => {
   const machine = new Stored();

@@ -12,8 +12,8 @@ export const planted = [
     name: "expired-at-the-bound",
     what: "ends a session that has been idle for exactly as long as it may be",
     file: "src/sessions/sessions.ts",
-    find: "if (time - lastActive <= this.#timeoutMs) return;",
-    replace: "if (time - lastActive < this.#timeoutMs) return;",
+    find: "if (time - lastActive <= this.limits.sessionTimeoutMs) return;",
+    replace: "if (time - lastActive < this.limits.sessionTimeoutMs) return;",
     test: "test/quick.test.ts",
   },
   {

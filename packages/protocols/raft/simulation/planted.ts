@@ -235,8 +235,8 @@ const snapshots: readonly PlantedBug[] = [
     "stores the sessions in a snapshot by id, so that members end different ones",
     "../../../foundation/state-machine/src/sessions/sessions.ts",
     {
-      find: "table.encode([...this.#sessions])",
-      replace: "table.encode([...this.#sessions].sort(([a], [b]) => a - b))",
+      find: "table.encode({ sessions: [...this.#sessions],",
+      replace: "table.encode({ sessions: [...this.#sessions].sort(([a], [b]) => a - b),",
     },
     40,
     "raft-contract",

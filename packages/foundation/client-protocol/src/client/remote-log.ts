@@ -217,7 +217,7 @@ export class RemoteLog<Command, Result, Query, Answer> {
       limits: { ...pending, timeoutMs: this.#options.timeoutMs },
       answersMax,
       busy: (what) => new BusyError(what),
-      timedOut: (timeoutMs) => this.link.timedOut(timeoutMs, false),
+      timedOut: (timeoutMs, mayCommit = false) => this.link.timedOut(timeoutMs, mayCommit),
     });
   }
 

@@ -56,7 +56,7 @@ export class SessionCalls {
     const succeeds = this.#random.float() < 0.5;
     const command = {
       key: "sessions",
-      value: -(10_000 * session.id + number),
+      value: -(10_000 * (session.id % 2 ** 36) + number),
       ...(!succeeds && { from: 0 }),
     };
     const judge = (result: boolean): void => {

@@ -207,6 +207,16 @@ export class AskedMembers implements Disposable {
     this.#holding = holding;
   }
 
+  /** Called for each response. The commands that are on their way to an earlier start will come back, so new ones wait. */
+  noteStart(member: NodeId, { start }: { readonly start: number }): void {
+    const { starts } = this.calls;
+    const known = starts.get(member);
+    if (start === known) return;
+    if (known === undefined) for (const other of starts.keys()) if (!this.has(other)) starts.delete(other);
+    starts.set(member, start);
+    if (known !== undefined && member === this.current) this.keepOrder(member);
+  }
+
   #onResponse(member: NodeId): void {
     if (member === this.current) this.#proved = member;
     this.#resumeHeld();
@@ -270,6 +280,7 @@ export class AskedMembers implements Disposable {
     const timedOut = (mayCommit: boolean): Error =>
       new TimeoutError(errand.what, Math.round(clock.now() - begun), this.#leader, mayCommit);
     let unserved: Error | undefined;
+    let diverged: { readonly members: Set<NodeId>; readonly error: Error } | undefined;
     let refusals = 0;
     let patienceMs = silenceMs;
     let mayBypass = errand.isUrgent;
@@ -278,7 +289,7 @@ export class AskedMembers implements Disposable {
       signal?.throwIfAborted();
       if (this.closed.aborted) throw new StoppedError(false);
       const leftMs = begun + timeoutMs - clock.now();
-      if (leftMs <= 0) throw unserved ?? timedOut(false);
+      if (leftMs <= 0) throw diverged?.error ?? unserved ?? timedOut(false);
       if (keepsOrder && this.#holding !== undefined) {
         // Thousands of commands may share a signal, and each listener on it makes adding the next one slower.
         const own = signal && AbortSignal.any([signal]);
@@ -301,21 +312,36 @@ export class AskedMembers implements Disposable {
       if (keepsOrder && isProved) this.#open.add(number);
       try {
         const limits = sent.isQuestion ? this.#questionLimits(leftMs, patienceMs) : { timeoutMs: leftMs };
+        const sentAt = clock.now();
         const call = this.#call(member, sent, limits, signal);
         if (!isProved) {
           await this.#hold(
             number,
-            call.then(() => this.#onResponse(member)),
+            call.then((response) => {
+              this.noteStart(member, response);
+              this.#onResponse(member);
+            }),
           );
           continue;
         }
         const response = await call;
-        this.#onResponse(member);
+        this.noteStart(member, response);
         const { refusal } = response;
+        // The member had restarted before the command left, so no earlier start has got it. The factor allows for clock drift.
+        if (refusal?.startedMsAgo !== undefined && 1.1 * (clock.now() - sentAt) < refusal.startedMsAgo) {
+          // After a question, the refused commands resume in their order.
+          if (member === this.current) this.#proved = undefined;
+          continue;
+        }
+        this.#onResponse(member);
         if (refusal === undefined) return response;
         if (refusal.code === "STATE_MACHINE_RESULT_NOT_KEPT")
           throw Object.assign(new ResultNotKeptError(), { message: refusal.message });
         if (refusal.code === commandTooNew) throw new MembersBehindError(0, [member], refusal.message);
+        if (refusal.isUncertain)
+          throw Object.assign(new MemberRefusedError(member, refusal.code, refusal.message), {
+            mayCommit: true,
+          });
         if (refusal.mayCommit) throw timedOut(true);
         // All members share the overloaded log. The general code means that only this member cannot serve.
         if (!errand.isQuestion && refusal.code.endsWith("_BUSY") && refusal.code !== "COTERIE_BUSY")
@@ -324,6 +350,11 @@ export class AskedMembers implements Disposable {
         if (keepsOrder && refusal.code.endsWith("_TIMEOUT") && response.leader && this.#open.size > 1)
           throw timedOut(false);
         if (!refusal.elsewhere) throw new MemberRefusedError(member, refusal.code, refusal.message);
+        if (refusal.code.endsWith("_DIVERGED")) {
+          const members = (diverged?.members ?? new Set<NodeId>()).add(member);
+          diverged = { members, error: new MemberRefusedError(member, refusal.code, refusal.message) };
+          if (this.#members.every((one) => members.has(one))) throw diverged.error;
+        }
         this.moveOn(member, false);
       } catch (error) {
         signal?.throwIfAborted();
@@ -360,8 +391,9 @@ export class AskedMembers implements Disposable {
     const others = this.#members.filter((member) => member !== this.current);
     const timeoutMs = Math.min(leftMs / 2, allowingForLinks(this.#host.transport, others, silenceMs, 2));
     const answers = others.map(async (member) => {
-      const { refusal } = await this.#call(member, this.#question, { timeoutMs }, signal);
-      if (refusal) throw new Error(refusal.message);
+      const response = await this.#call(member, this.#question, { timeoutMs }, signal);
+      this.noteStart(member, response);
+      if (response.refusal) throw new Error(response.refusal.message);
       return member;
     });
     return Promise.any(answers).catch(() => undefined);
@@ -384,6 +416,7 @@ export class AskedMembers implements Disposable {
         if (error instanceof CallTimeoutError && silentMs < limitMs / 2) this.#patience.expired();
         throw error;
       });
+    this.noteStart(member, response);
     this.#patience.succeeded(Math.min(clock.now() - began, limitMs) / 2);
     if (response.refusal) throw new Error(response.refusal.message);
     return response;

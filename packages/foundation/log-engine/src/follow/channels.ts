@@ -1,6 +1,7 @@
 import type { Host } from "@coterie/host";
 import { createRpc, createStreams, type Method, type Rpc, type Streams } from "@coterie/transport";
 import { AskRequest, FollowRequest, FollowResponse, ForwardRequest, ForwardResponse } from "../gen/follow.ts";
+import { CommandGate } from "./command-gate.ts";
 
 /**
  * The methods that members provide for nodes without a vote. The first two are for nodes with a copy of the state, the others
@@ -23,6 +24,15 @@ export const methods: Methods = {
 /** The names of a group's two channels: for calls, and for copies of the state. */
 export function channelsOf(group: string): { readonly calls: string; readonly copies: string } {
   return { calls: `follow:${group}`, copies: `copy:${group}` };
+}
+
+const gates: WeakMap<Rpc, CommandGate> = new WeakMap();
+
+/** The gate for the commands that arrive at this rpc. Every node opens it with the rpc, because it may have been a member before. */
+export function gateOf(host: Host, calls: Rpc): CommandGate {
+  const gate = gates.get(calls) ?? new CommandGate(host, calls, [methods.forward, methods.order]);
+  gates.set(calls, gate);
+  return gate;
 }
 
 /** The stream of a copy: an index, the length of a `FollowedHistory`, that history, and the state at the index. */
@@ -52,6 +62,7 @@ export function openFollowChannels(
 ): FollowChannels {
   const channels = channelsOf(group);
   const calls = createRpc(host, { channel: channels.calls, answersMax: 1_024 });
+  gateOf(host, calls);
   const copies = createStreams(host, { channel: channels.copies, silenceMs: patienceMs, resumesMax: 1 });
   return {
     calls,

@@ -2,7 +2,7 @@ import type { Host, NodeId, Wait } from "@coterie/host";
 import { createRpc, type Rpc } from "@coterie/transport";
 import { inGroup } from "../protocol.ts";
 import { AskedMembers, type Errand } from "./asked-members.ts";
-import { channelsOf, methods } from "./channels.ts";
+import { channelsOf, gateOf, methods } from "./channels.ts";
 
 /** The time limit that the caller has chosen. */
 type Within = Wait & {
@@ -35,6 +35,7 @@ export class LogClient implements Disposable {
   constructor(host: Host, group: string, members: readonly NodeId[]) {
     this.#group = group;
     this.#calls = createRpc(host, { channel: channelsOf(group).calls });
+    gateOf(host, this.#calls);
     this.#members = new AskedMembers(host, members, this.#calls, question, group);
   }
 

@@ -10,9 +10,9 @@ const gapsMax = 8_192;
 /** The numbers belong to the rpc, because several followers may use one rpc in turn. */
 const lastNumbers: WeakMap<Rpc, number> = new WeakMap();
 
-/** Returns the number for the next command that is sent through this rpc. */
-export function nextNumber(rpc: Rpc): RequestNumber {
-  return { incarnation: rpc.incarnation ?? 0, sequence: (lastNumbers.get(rpc) ?? 0) + 1 };
+/** Returns the number for the next command that is sent through this rpc, to this start of a member. */
+export function nextNumber(rpc: Rpc, start = 0): RequestNumber {
+  return { incarnation: rpc.incarnation ?? 0, sequence: (lastNumbers.get(rpc) ?? 0) + 1, start };
 }
 
 /** Called when the rpc has taken that command. Refused attempts leave no gaps. */

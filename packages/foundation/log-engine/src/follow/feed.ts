@@ -149,6 +149,7 @@ export class Feed<Command, Result, Query, Answer> {
       ...(inner.path !== undefined && { path: inner.path }),
       open: (damaged) => inner.open(damaged),
       ...(inner.verify && { verify: () => inner.verify!() }),
+      ...(inner.isEmpty && { isEmpty: () => inner.isEmpty!() }),
       suspend: () => {
         this.#answerCopies();
         inner.suspend?.();

@@ -365,13 +365,15 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     this.#host.warn(text);
   }
 
-  #newsOf(member: NodeId, after: number): Promise<FollowResponse> {
-    return this.#members.calls.call(
+  async #newsOf(member: NodeId, after: number): Promise<FollowResponse> {
+    const news = await this.#members.calls.call(
       member,
       methods.follow,
       { after, membersVersion: this.#members.membersVersion, machineVersion: this.#machine.version ?? 0 },
       { silenceMs, signal: this.#members.closed },
     );
+    this.#members.noteStart(member, news);
+    return news;
   }
 
   /** Whether a member responds, and has the commands that this node needs next. */

@@ -46,6 +46,8 @@ interface Attempt {
 
 /** Calls members. A call waits here while the outbox of its member is full, or while the rpc has too many pending calls. */
 export class QueuedCalls {
+  /** The start that each member has last reported. */
+  readonly starts: Map<NodeId, number> = new Map();
   readonly #host: Host;
   readonly #rpc: Rpc;
   readonly #queues: Map<NodeId, Queue> = new Map();
@@ -85,7 +87,7 @@ export class QueuedCalls {
     isCommand: boolean,
   ): Attempt {
     const pending = this.#rpc.metrics().calls;
-    const numbered = isCommand ? { ...request, number: nextNumber(this.#rpc) } : request;
+    const numbered = isCommand ? { ...request, number: nextNumber(this.#rpc, this.starts.get(to)) } : request;
     const response = this.#rpc.call(to, method, numbered, options);
     const isTaken = this.#rpc.metrics().calls !== pending;
     if (isCommand && isTaken) useNumber(this.#rpc);

@@ -3,7 +3,7 @@ import { atOnce, checkCallbacks } from "@coterie/state-machine/internal";
 import { shareKnownVersions } from "../node/repair/known-versions.ts";
 import type { LogOptions } from "../options.ts";
 import type { ReplicatedLog } from "../replicated-log.ts";
-import { type FollowChannels, openFollowChannels } from "./channels.ts";
+import { type FollowChannels, gateOf, openFollowChannels } from "./channels.ts";
 import { Feed } from "./feed.ts";
 import { FollowerVersions } from "./follower-versions.ts";
 import { type ClientHandler, serveClients } from "./serving/clients.ts";
@@ -80,11 +80,11 @@ function serveFollowers<Command, Result, Query, Answer>(
 ): Followers {
   const own = channels ? undefined : openFollowChannels(host, settings.group, copyPatienceMs);
   const { calls, copies } = channels ?? own!;
-  const serving = new Serving(host, settings, feed, log, () => followers.isDraining);
+  const serving = new Serving(host, settings, feed, log, gateOf(host, calls), () => followers.isDraining);
   feed.open(log);
   const served = [
     serveFeed(serving, calls),
-    serveCommands(serving, calls),
+    serveCommands(serving),
     serveCopies(serving, copies),
     ...(clientHandler === undefined ? [] : serveClients(serving, calls, clientHandler)),
   ];

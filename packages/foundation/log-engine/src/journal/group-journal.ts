@@ -14,7 +14,6 @@ import {
   JournalRecord,
   type SnapshotMeta,
 } from "../gen/log.ts";
-import { compareWithLastStart } from "../node/session-limits.ts";
 import { groupsFolder, type LogErrors, type Protocol } from "../protocol.ts";
 import { EntryPlaces, type Place } from "./entry-places.ts";
 import { type Abandon, JournalRepair, type RepairLink } from "./journal-repair.ts";
@@ -150,7 +149,9 @@ export class GroupJournal {
     // The caller's voters and quorums only count until the log has entries. After that, the log contains the members.
     const keepsStored = recovery.lastIndex > 0 || bootstrap.configuration!.voters.length === 0;
     const configuration = ((keepsStored && found.bootstrap) || bootstrap).configuration!;
-    const value = { ...bootstrap, configuration, life: epoch };
+    // Old entries name no session limits, and must be replayed with those that they were applied with.
+    const sessionLimits = found.bootstrap?.sessionLimits ?? bootstrap.sessionLimits;
+    const value = { ...bootstrap, configuration, life: epoch, sessionLimits };
     const record: JournalRecord = { record: { $case: "bootstrap", value } };
     try {
       const hasNewVoters = found.bootstrap !== undefined && votersIn(found.bootstrap) !== votersIn(value);
@@ -158,12 +159,7 @@ export class GroupJournal {
       if (hasNewVoters && !trustsMembers) throw otherVoters(found.bootstrap!, value, errors);
       if (found.bootstrap) checkKind(found.bootstrap, value, errors);
       else if (sizes.refusalIfNew) throw sizes.refusalIfNew;
-      const hasNewLimits = compareWithLastStart(
-        host,
-        value.group,
-        value.sessionLimits,
-        found.bootstrap?.sessionLimits,
-      );
+      const hasNewLimits = sessionLimits !== found.bootstrap?.sessionLimits;
       // This must be durable before the log sends anything, so that the count is never reused.
       if (epoch !== undefined || found.bootstrap === undefined || hasNewLimits || hasNewVoters)
         await journal.append([JournalRecord.encode(record).finish()]);
@@ -212,6 +208,12 @@ export class GroupJournal {
     if (compactedTo !== null)
       this.#trim(Math.min(this.#places.forgetBefore(compactedTo + 1) ?? position, position));
     else if (installed) this.#trim(position);
+  }
+
+  /** The session limits that apply until an entry sets them. They never change. */
+  get oldSessionLimits(): Bootstrap["sessionLimits"] {
+    const { record } = this.#lasting.bootstrap;
+    return record?.$case === "bootstrap" ? record.value.sessionLimits : undefined;
   }
 
   /** The index after which the log begins, as far as that is durable. */

@@ -3,7 +3,7 @@ import { Replica } from "@coterie/state-machine";
 import { atOnce, sessionLimits } from "@coterie/state-machine/internal";
 import type { openJournal } from "@coterie/storage";
 import type { Codec } from "@coterie/transport";
-import type { Bootstrap, SessionLimits } from "../gen/log.ts";
+import type { Bootstrap } from "../gen/log.ts";
 import { reserveInstance } from "../instances.ts";
 import { type Durable, openDurable } from "../journal/durable.ts";
 import { Checks, type Limits, type LogOptions } from "../options.ts";
@@ -52,11 +52,6 @@ export interface OpenedLog {
   readonly isMember?: OpenedLog["options"]["isMember"];
   /** @internal */
   readonly machineFields?: MachineFields | undefined;
-  /**
-   * Undefined on a witness.
-   * @internal
-   */
-  readonly sessionLimits?: SessionLimits | undefined;
 }
 
 /** A group's opened folder and channel, from which a protocol creates its core. */
@@ -110,7 +105,7 @@ export async function openLog<Message, Command, Result, Query, Answer, Node>(
   inMemory?.watchFields?.(warnOfFields(host, options.group));
   // The replica must use this instance, instead of creating another one.
   const source = inMemory ? ({ fresh: () => inMemory } as typeof inMemory) : machine;
-  const replica = new Replica<Command, Result, Query, Answer>(source, options.sessions);
+  const replica = new Replica<Command, Result, Query, Answer>(source);
   const usesAddedFields = (): boolean =>
     inMemory?.hasAddedFields?.() === true && replica.level >= Math.max(1, replica.readsVersion);
   // Open the channel first, because this fails if the host already has a member of the group.
@@ -136,6 +131,7 @@ export async function openLog<Message, Command, Result, Query, Answer, Node>(
     const durable = await openDurable(host, protocol, bootstrap, limits, replica, parts.openJournal, inbox);
     try {
       const { epoch } = durable.journal;
+      replica.presumeLimits(sessionLimits(durable.journal.oldSessionLimits));
       return await make({
         host,
         epoch,
@@ -152,7 +148,6 @@ export async function openLog<Message, Command, Result, Query, Answer, Node>(
         isMember,
         restoresWithoutFields: inMemory?.restoresWithoutFields?.bind(inMemory),
         machineFields: inMemory,
-        sessionLimits: bootstrap.sessionLimits,
       });
     } catch (error) {
       await replica.close();

@@ -5,7 +5,7 @@ import { isDiskFull } from "@coterie/storage/errors";
 import { compareHistories } from "../core/history.ts";
 import type { AnyOrderingCore, SnapshotOrigin } from "../core/ordering-core.ts";
 import { StoppedError } from "../errors.ts";
-import { type LimitsReport, type MachineWord, SnapshotMessage, type SnapshotMeta } from "../gen/log.ts";
+import { type MachineWord, SnapshotMessage, type SnapshotMeta } from "../gen/log.ts";
 import { linksOf, urgent } from "../links.ts";
 import { inTurns } from "../long-tasks.ts";
 import type { OpenedLog } from "../node/open.ts";
@@ -32,7 +32,6 @@ export interface SnapshotsParts {
   readonly isWitness?: boolean;
   /** Called when a member has reported something about its state machine. */
   readonly reported: (from: NodeId, report: MachineWord) => void;
-  readonly reportedLimits?: (from: NodeId, report: LimitsReport) => void;
   /** Must be called after each direct call to the core, so that the effects of the call are carried out. */
   readonly touch: () => void;
   /** Called when all followers that needed a snapshot have received it, or one has refused it. */
@@ -172,7 +171,6 @@ export class Snapshots {
       if (body?.$case === "machine" || requested !== undefined) this.#formats.reported(from, fileFormat);
       if (body?.$case === "ack") this.#senders.get(from)?.sender.receive(body.value);
       else if (body?.$case === "machine") this.#reported(from, body.value, origin);
-      else if (message.limitsReport) parts.reportedLimits?.(from, message.limitsReport);
       else if (requested !== undefined) this.#requested(from, requested, origin);
       else if (chunk && [undefined, this.#fileFormat].includes(chunk.meta?.fileFormat))
         this.#receiver.receive(from, chunk, origin).catch((error: Error) => host.fail(error));
@@ -234,10 +232,6 @@ export class Snapshots {
       },
       urgent,
     );
-  }
-
-  reportLimits(to: NodeId, limitsReport: LimitsReport): void {
-    this.#channel.send(to, { term: this.#term(), body: undefined, limitsReport }, urgent);
   }
 
   /** Asks a member for a snapshot that includes `index`. */

@@ -1,5 +1,6 @@
 // A client without a copy of the state, and the members that serve it.
 import test from "ava";
+import { DivergedError } from "../../src/errors.ts";
 import { followLog, LogClient, openFollowed, presumeVersion } from "../../src/index.ts";
 import { Hosts, openMember, Text } from "../support/hand-group.ts";
 
@@ -12,14 +13,20 @@ async function scene(options = {}) {
   const members = {};
   for (const id of "ab") {
     const handlerOf = (log) => ({
-      order: async (command, from, wait) => bytesOf(await log.propose(from + textOf(command), wait)),
+      async order(command, from, wait) {
+        const result = await log.propose(from + textOf(command), wait);
+        if (textOf(command) === "!") throw new Error("afterwards");
+        return bytesOf(result);
+      },
       async ask(query) {
         if (textOf(query) === "wait") await hosts.clock.sleep(100);
         return bytesOf(`${id}: ${await log.read(null, { consistency: "stale" })}`);
       },
     });
     const all = { group: "g", voters: ["a", "b"], stateMachine: new Text(), ...options };
-    members[id] = await openFollowed(hosts.host(id), openMember, all, handlerOf);
+    const own = hosts.host(id);
+    const open = () => openFollowed(own, openMember, { ...all, stateMachine: new Text() }, handlerOf);
+    members[id] = { ...(await openFollowed(own, openMember, all, handlerOf)), host: own, open };
   }
   const host = hosts.host("c");
   host.random.float = () => 0;
@@ -122,4 +129,93 @@ test("a floor reaches the wrapper for followers: its commands wait for no member
   const { log } = await openFollowed(hosts.host("a"), openMember, options);
   await openMember(hosts.host("b"), { ...options, stateMachine: new Text() });
   t.deepEqual(await hosts.result(Promise.all([log.propose("X"), log.propose("y")])), ["X", "Xy"]);
+});
+
+/** A follower and a client that begin with `b`, each with a function that sends a command. */
+function senders(hosts, host) {
+  const client = new LogClient(host, "g", ["b", "a"]);
+  const other = hosts.host("f");
+  other.random.float = () => 0;
+  const follower = followLog(other, { group: "g", members: ["b", "a"], stateMachine: new Text() });
+  return { c: (text) => client.order(bytesOf(text), within), f: (text) => follower.propose(`f${text}`) };
+}
+
+async function close(hosts, { followers, log }) {
+  followers[Symbol.dispose]();
+  await hosts.result(log.close());
+}
+
+test("a command whose answer is lost is applied once, although it arrives again after its member's restart", async (t) => {
+  for (const id of "cf")
+    for (const staysMember of [true, false]) {
+      const { hosts, members, host } = await scene();
+      const send = senders(hosts, host)[id];
+      await hosts.result(send("x"));
+      hosts.sent.length = 0;
+      const call = hosts.outcome.bind(
+        hosts,
+        send("y").catch((error) => error.mayCommit),
+      );
+      await hosts.clock.pass(0);
+      hosts.cut.add(id);
+      const copies = hosts.sent.filter(({ from, to }) => from === id && to === "b");
+      await hosts.clock.pass(30);
+      await close(hosts, members.b);
+      if (staysMember) await hosts.result(members.b.open());
+      else new LogClient(members.b.host, "g", ["a"]);
+      hosts.cut.clear();
+      for (const { name, message } of copies) hosts.channels.get(`b ${name}`).receiver(id, message);
+      t.is((await call()).value, true);
+      await hosts.clock.pass(100);
+      t.is(await hosts.result(members.a.log.read(null)), `${id}x${id}y`);
+    }
+});
+
+test("commands that leave after their member's restart succeed in their order", async (t) => {
+  const { hosts, members, host } = await scene();
+  const send = senders(hosts, host).c;
+  await hosts.result(send("x"));
+  await close(hosts, members.b);
+  await hosts.result(members.b.open());
+  await hosts.clock.pass(100);
+  const calls = [];
+  for (const letter of "abdefgh") {
+    calls.push(send(letter), send("-"));
+    await hosts.clock.pass(1);
+  }
+  const text = textOf((await hosts.result(Promise.all(calls))).at(-1));
+  t.is(text.replaceAll("c", ""), "xa-b-d-e-f-g-h-");
+});
+
+test("a call leaves a member whose state is in doubt, and names the cause if all members refuse", async (t) => {
+  for (const id of "cf") {
+    const { hosts, members, host } = await scene();
+    const send = senders(hosts, host)[id];
+    const refuse = () => Promise.reject(new DivergedError("g", 1, [], "The states differ."));
+    members.b.log.propose = refuse;
+    await hosts.result(send("x"));
+    members.a.log.propose = refuse;
+    const { error } = await hosts.outcome(send("y"));
+    t.like(error, { name: "MemberRefusedError", reason: "LOG_DIVERGED", mayCommit: false });
+    t.regex(error.message, /The states differ/);
+  }
+});
+
+test("a follower neither copies nor reads a state that is in doubt", async (t) => {
+  const { hosts, members } = await scene();
+  const { log } = members.a;
+  const status = log.status.bind(log);
+  log.status = () => ({ ...status(), isDiverged: true });
+  const follower = followLog(hosts.host("f"), { group: "g", members: ["a"], stateMachine: new Text() });
+  t.like((await hosts.outcome(follower.read(null))).error, { reason: "LOG_DIVERGED" });
+  await hosts.clock.pass(200);
+  t.is(follower.metrics().restored_total, 0);
+  log.status = status;
+  t.is(await hosts.result(follower.read(null)), "");
+});
+
+test("a handler's error denies an effect only if it says so", async (t) => {
+  const { hosts, host } = await scene();
+  const { error } = await hosts.outcome(senders(hosts, host).c("!"));
+  t.like(error, { name: "MemberRefusedError", mayCommit: true });
 });

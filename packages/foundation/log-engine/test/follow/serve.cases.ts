@@ -1,4 +1,5 @@
 // What a member answers to nodes without a vote, with a log whose state the test sets.
+import { seededRandom } from "@coterie/host";
 import { diskRoomOf } from "@coterie/storage";
 import { ManualClock, outcomeOf } from "@coterie/test-support";
 import test from "ava";
@@ -21,10 +22,17 @@ async function member() {
   const log = { status: () => status, barrier: async () => {} };
   const open = async (_, options) => Object.assign(log, { machine: options.stateMachine });
   const clientHandler = { ask: async () => status.appliedIndex, order: async () => 1 };
-  const host = { id: "b", clock, transport: {}, health: { impair: () => () => {} } };
+  const host = {
+    id: "b",
+    clock,
+    random: seededRandom("b"),
+    transport: {},
+    health: { impair: () => () => {} },
+  };
   await openFollowed(host, open, { group: "g", stateMachine }, () => clientHandler, channels);
+  const { signal } = new AbortController();
   const call = (name, request) =>
-    outcomeOf(handlers[name](request, { from: "f", deadline: clock.now() + 1_000 }));
+    outcomeOf(Promise.resolve(handlers[name](request, { from: "f", deadline: clock.now() + 1_000, signal })));
   const apply = () => log.machine.apply([0], { index: ++status.appliedIndex, time: 0 });
   return { host, clock, status, log, call, apply, copy: (offset) => handlers.state(offset, { from: "f" }) };
 }
@@ -75,6 +83,7 @@ test("a refusal says whether another member may help, and whether the command ma
     [new errors.StoppedError(false), true, false],
     [new errors.BusyError("It"), true, false],
     [new errors.WitnessError("read", null), true, false],
+    [new errors.DivergedError("g", 1, []), true, false],
     [new errors.CommandTooLargeError(2, 1), false, false],
     [new errors.OutcomeUnknownError(), false, true],
   ]) {
@@ -147,8 +156,11 @@ test("a member executes a numbered command once, in whatever order its copies ar
   for (const method of ["Forward", "Order"]) {
     const { clock, log, call } = await member();
     log.propose = async () => 1;
+    const asked = call("Forward", {});
+    await clock.pass(0);
+    const { start } = asked.value;
     const send = (sequence, incarnation = 1) =>
-      call(method, { command: [], number: { incarnation, sequence } });
+      call(method, { command: [], number: { incarnation, sequence, start } });
     const calls = [...[2, 6, 2, 4, 4, 3, 5, 1, 1, 6].map((sequence) => send(sequence)), send(1, 2)];
     await clock.pass(0);
     const outcomes = calls.map(({ value: { result, refusal } }) => (refusal?.mayCommit ? "-" : result));

@@ -1,10 +1,11 @@
 // What callers and the protocol get from a whole member, until it stops.
-import { bytes } from "@coterie/state-machine";
+import { bytes, encodeCommand } from "@coterie/state-machine";
+import { memoryDisk } from "@coterie/storage";
 import { outcomeOf } from "@coterie/test-support";
 import test from "ava";
 import { DivergedError } from "../../src/errors.ts";
 import { EntryKind, protocolErrors, TimeoutError } from "../../src/index.ts";
-import { damage, Group } from "../support/hand-group.ts";
+import { damage, Group, Hosts, openMember, Text } from "../support/hand-group.ts";
 
 const endOf = ({ is, error }) => `${is} ${error?.mayCommit}`;
 
@@ -63,7 +64,7 @@ test("a command with the numbers of a session takes effect once, and none after 
   const group = await Group.of("a");
   const { node } = group.a;
   const session = await node.openSession();
-  const once = { session: 1, sequence: 1, answered: 0 };
+  const once = { session: session.id, sequence: 1, answered: 0 };
   t.deepEqual([await node.propose("x", { once }), await node.propose("x", { once })], ["x", "x"]);
   for (const bad of [{ session: 0 }, { sequence: 0 }, { answered: -1 }, { sequence: 1.5 }])
     await t.throwsAsync(node.propose("y", { once: { ...once, ...bad } }), { name: "OptionError" });
@@ -398,17 +399,49 @@ for (const [wait, text] of Object.entries({ nothing: "xyz", session: "xyz", vers
     t.is((await group.result(Promise.all(calls))).at(-1), text);
   });
 
-test("a member warns once of session limits that differ from its last start's or its leader's", async (t) => {
-  const group = await Group.of("ab");
-  const start = async (sessions) => {
-    await group.restart(group.b, { sessions });
-    await group.write("xy");
-    return group.b.host.said.map((text) => /of its (.*?)\. /.exec(text)[1]);
-  };
-  t.deepEqual(await start({ answersMax: 1_024 }), []);
-  const ofLeader = "leader a: sessionsMax is 5 instead of 10000";
-  t.deepEqual(await start({ sessionsMax: 5 }), ["last start: sessionsMax is 5 instead of 10000", ofLeader]);
-  t.deepEqual(await start({ sessionsMax: 5 }), [ofLeader]);
-  t.deepEqual(group.a.host.said, []);
+test("new session limits apply from the next session on, and never to the entries before it", async (t) => {
+  for (const isOnDisk of [false, true]) {
+    const group = await Group.of("ab", { isOnDisk, sessions: { sessionsMax: 1 } });
+    const open = (member) => group.result(member.node.openSession());
+    const ends = async (...sessions) => {
+      const outcomes = [];
+      for (const { id } of sessions) {
+        const once = { session: id, sequence: 1, answered: 0 };
+        outcomes.push((await group.outcome(group.a.node.propose("x", { once }))).is);
+      }
+      return outcomes.join();
+    };
+    const [first, second] = [await open(group.a), await open(group.a)];
+    t.is(await ends(first, second), "SessionExpiredError,done");
+    await group.restart(group.b, { sessions: { sessionsMax: 2 } });
+    t.is(await ends(first, second, await open(group.b)), "SessionExpiredError,done,done");
+    await group.agree("xx");
+  }
+});
+
+test("entries without session limits are replayed with the limits that the folder has stored", async (t) => {
+  const group = await Group.of("ab", { sessions: { sessionsMax: 1 } });
+  const once = { kind: "once", session: 1, sequence: 1, answered: 0, command: Buffer.from('"x"') };
+  const pause = group.b.node.pause();
+  for (const command of [{ kind: "open" }, { kind: "open" }, once])
+    group.a.node.core.propose(encodeCommand(command), group.clock.now());
+  await group.write("y");
+  for (let i = 0; i < 2; i++) {
+    await group.restart(group.b, { sessions: { sessionsMax: 2 } });
+    t.is(await group.result(group.b.node.read(null)), "y");
+  }
+  pause[Symbol.dispose]();
   await group.close();
+});
+
+test("a group that begins again on the same host issues other session ids", async (t) => {
+  const hosts = new Hosts();
+  const [host, ids] = [hosts.host("a"), new Set()];
+  for (let i = 0; i < 3; i++) {
+    const options = { group: "g", voters: ["a"], stateMachine: new Text() };
+    const node = await hosts.result(openMember({ ...host, disk: memoryDisk() }, options));
+    ids.add((await hosts.result(node.openSession())).id);
+    await hosts.result(node.close());
+  }
+  t.is(ids.size, 3);
 });

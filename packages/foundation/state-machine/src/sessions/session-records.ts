@@ -1,15 +1,18 @@
 import { RecordFormatError } from "../errors.ts";
 import type { ReplicaChanges } from "../on-disk.ts";
-import { encodeNumbers, type Session } from "./session-table.ts";
+import { decodeLimits, limitNumbers, type SessionLimits } from "./session-limits.ts";
+import { encodeNumbers, type Session, type Table } from "./session-table.ts";
 
 /*
  * Sessions as records that are stored with a state on disk: `session/<id>` contains order, lastActive and forgotten;
  * `answer/<id>/<sequence>` contains order and the result's bytes. Numbers are float64, little endian. `order` is the index of
  * the entry that last used the session or produced the result. It restores the order of sessions and results in memory. This
  * order is part of the replicated state, because it decides which sessions and results are removed first.
+ * `limits` contains the limits, once an entry has set them.
  */
 
 const sessionBytes = 24;
+const limitsKey = "limits";
 
 function sessionKey(id: number): string {
   return `session/${id}`;
@@ -42,6 +45,10 @@ export class SessionChanges {
   /** The sessions that were used, each with the index of the last entry that used it. */
   readonly #touched: Map<number, number> = new Map();
   #records: Map<string, Uint8Array | null> = new Map();
+
+  limited(limits: SessionLimits): void {
+    this.#records.set(limitsKey, encodeNumbers(limitNumbers(limits)));
+  }
 
   touched(id: number, index: number): void {
     this.#touched.set(id, index);
@@ -80,8 +87,9 @@ export class SessionChanges {
  * The whole table as records. Here `order` is the position in the table, not the index of an entry. Each session and each
  * result comes from a separate log entry, so these numbers are lower than the index of any later entry.
  */
-export function recordsOf(sessions: Iterable<readonly [number, Session]>): Map<string, Uint8Array> {
+export function recordsOf({ sessions, limits }: Table): Map<string, Uint8Array> {
   const records = new Map<string, Uint8Array>();
+  if (limits) records.set(limitsKey, encodeNumbers(limitNumbers(limits)));
   let order = 0;
   for (const [id, session] of sessions) {
     records.set(sessionKey(id), encodeSession(order++, session));
@@ -93,7 +101,7 @@ export function recordsOf(sessions: Iterable<readonly [number, Session]>): Map<s
 }
 
 /** Restores the table from records, and ignores other kinds of records. Throws `RecordFormatError`. */
-export function sessionsFrom(records: ReadonlyMap<string, Uint8Array>): Map<number, Session> {
+export function tableFrom(records: ReadonlyMap<string, Uint8Array>): Table {
   const sessions: { readonly id: number; readonly order: number; readonly session: Session }[] = [];
   const answers = new Map<number, { sequence: number; order: number; answer: Uint8Array }[]>();
   for (const [key, bytes] of records) {
@@ -124,5 +132,8 @@ export function sessionsFrom(records: ReadonlyMap<string, Uint8Array>): Map<numb
   }
   const [stray] = answers.keys();
   if (stray !== undefined) throw new RecordFormatError(`answer/${stray}`);
-  return new Map(sessions.map(({ id, session }) => [id, session]));
+  const stored = records.get(limitsKey);
+  const limits = stored && decodeLimits(stored);
+  if (stored && !limits) throw new RecordFormatError(limitsKey);
+  return { sessions: sessions.map(({ id, session }) => [id, session]), limits };
 }

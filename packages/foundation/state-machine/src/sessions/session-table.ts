@@ -1,10 +1,18 @@
 import type { ByteCodec } from "../state-machine.ts";
+import { decodeLimits, limitNumbers, limitsBytes, type SessionLimits } from "./session-limits.ts";
 
 export interface Session {
   lastActive: number;
   /** Results up to this number were removed, because the client has received them or because there were too many results. */
   forgotten: number;
   readonly answers: Map<number, Uint8Array>;
+}
+
+export interface Table {
+  /** The session that was idle longest comes first. */
+  readonly sessions: readonly (readonly [number, Session])[];
+  /** Undefined until an entry has set them. */
+  readonly limits: SessionLimits | undefined;
 }
 
 // V8 keeps a short array on its heap, which is many times cheaper, but only until the array's `buffer` is used.
@@ -24,12 +32,12 @@ export function encodeNumbers(values: readonly number[], rest?: Uint8Array): Uin
 
 /**
  * Encodes the table: the number of sessions; for each session its id, lastActive, forgotten and the number of results; for each
- * result its sequence, length and bytes. All numbers are float64, little endian.
+ * result its sequence, length and bytes; then the limits, if there are any. All numbers are float64, little endian.
  */
-export const table: ByteCodec<[number, Session][]> = {
+export const table: ByteCodec<Table> = {
   // Uses a single buffer, because there may be millions of results.
-  encode(sessions) {
-    let size = 8;
+  encode({ sessions, limits }) {
+    let size = limits ? 8 + limitsBytes : 8;
     for (const [, { answers }] of sessions) {
       size += 32;
       for (const answer of answers.values()) size += 16 + answer.length;
@@ -51,6 +59,7 @@ export const table: ByteCodec<[number, Session][]> = {
         at += answer.length;
       }
     }
+    if (limits) for (const value of limitNumbers(limits)) number(value);
     return bytes;
   },
   decode(bytes) {
@@ -72,6 +81,8 @@ export const table: ByteCodec<[number, Session][]> = {
       }
       sessions.push([id, session]);
     }
-    return sessions;
+    const limits = decodeLimits(bytes.subarray(at));
+    if (limits === undefined && at !== bytes.length) throw new RangeError("The table has an invalid end");
+    return { sessions, limits };
   },
 };

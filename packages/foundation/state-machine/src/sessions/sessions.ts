@@ -1,27 +1,10 @@
 import { AnswerForgottenError, SessionExpiredError } from "../errors.ts";
 import type { ReplicaRecords } from "../on-disk.ts";
 import type { LogPosition } from "../state-machine.ts";
-import { recordsOf, SessionChanges, sessionsFrom } from "./session-records.ts";
-import { type Session, table } from "./session-table.ts";
+import { type SessionLimits, type SessionOptions, sessionLimits } from "./session-limits.ts";
+import { recordsOf, SessionChanges, tableFrom } from "./session-records.ts";
+import { type Session, type Table, table } from "./session-table.ts";
 import { UseOrder } from "./use-order.ts";
-
-export interface SessionOptions {
-  /** A session that is idle for this much log time ends. Default: one hour. */
-  readonly sessionTimeoutMs?: number;
-  /** The largest number of sessions. If there are more, the session that was idle longest ends. Default: 10,000. */
-  readonly sessionsMax?: number;
-  /** The number of unacknowledged results that are stored for each session. Default: 1,024. */
-  readonly answersMax?: number;
-}
-
-/** Fills in the defaults. */
-export function sessionLimits(options: SessionOptions = {}): Record<keyof SessionOptions, number> {
-  return {
-    sessionTimeoutMs: options.sessionTimeoutMs ?? 3_600_000,
-    sessionsMax: options.sessionsMax ?? 10_000,
-    answersMax: options.answersMax ?? 1_024,
-  };
-}
 
 /** The memory that a stored result takes in addition to its bytes. */
 const answerOverhead = 200;
@@ -35,12 +18,13 @@ function bytesOf({ answers }: Session): number {
 /**
  * Stores the results of commands by session and sequence number. If a client sends a command again, it gets the stored result,
  * and the command is not applied twice (Ongaro's thesis, §6.3). The table is part of the replicated state: it is the same on
- * every replica and is included in snapshots. Sessions expire by log time, never by a local clock.
+ * every replica and is included in snapshots, and so are its limits. Sessions expire by log time, never by a local clock.
  */
 export class Sessions {
-  readonly #timeoutMs: number;
-  readonly #sessionsMax: number;
-  readonly answersMax: number;
+  /** The limits of a table for which no entry has set any. */
+  presumed: SessionLimits;
+  /** The limits that the latest session was opened with. */
+  #limits: SessionLimits | undefined;
   #sessions: UseOrder<Session> = new UseOrder();
   #bytes = 0;
 
@@ -49,11 +33,12 @@ export class Sessions {
 
   /** With `keepsChanges`, `takeChanges` must be called regularly. */
   constructor(options: SessionOptions = {}, keepsChanges = false) {
-    const limits = sessionLimits(options);
-    this.#timeoutMs = limits.sessionTimeoutMs;
-    this.#sessionsMax = limits.sessionsMax;
-    this.answersMax = limits.answersMax;
+    this.presumed = sessionLimits(options);
     this.#changes = keepsChanges ? new SessionChanges() : null;
+  }
+
+  get limits(): SessionLimits {
+    return this.#limits ?? this.presumed;
   }
 
   get size(): number {
@@ -78,11 +63,22 @@ export class Sessions {
     return ids;
   }
 
-  open({ index, time }: LogPosition): void {
+  /** Replaces the limits of all sessions. If there are too many sessions now, those that were idle longest end. */
+  limit(limits: SessionLimits): void {
+    this.#limits = limits;
+    this.#changes?.limited(limits);
+    while (this.#sessions.size > limits.sessionsMax) this.close(this.#sessions.oldest!.id);
+  }
+
+  /** Returns the id of the new session, which is `wanted` unless an open session has that id. */
+  open(wanted: number, { index, time }: LogPosition): number {
     this.expire(time);
-    this.#sessions.add(index, { lastActive: time, forgotten: 0, answers: new Map() });
-    this.#changes?.touched(index, index);
-    if (this.#sessions.size > this.#sessionsMax) this.close(this.#sessions.oldest!.id);
+    let id = wanted;
+    while (this.#sessions.get(id) !== undefined) id--;
+    this.#sessions.add(id, { lastActive: time, forgotten: 0, answers: new Map() });
+    this.#changes?.touched(id, index);
+    if (this.#sessions.size > this.limits.sessionsMax) this.close(this.#sessions.oldest!.id);
+    return id;
   }
 
   close(id: number): void {
@@ -97,7 +93,7 @@ export class Sessions {
   expire(time: number): void {
     for (let oldest = this.#sessions.oldest; oldest; oldest = this.#sessions.oldest) {
       const { lastActive } = oldest.value;
-      if (time - lastActive <= this.#timeoutMs) return;
+      if (time - lastActive <= this.limits.sessionTimeoutMs) return;
       this.close(oldest.id);
     }
   }
@@ -132,7 +128,7 @@ export class Sessions {
     session.forgotten = Math.max(session.forgotten, answered);
     // Results are in the order in which their commands were applied, which is nearly the order of their numbers.
     for (const [sequence, answer] of session.answers) {
-      const tooMany = session.answers.size > this.answersMax;
+      const tooMany = session.answers.size > this.limits.answersMax;
       if (sequence > session.forgotten && !tooMany) return;
       session.answers.delete(sequence);
       this.#bytes -= answer.length + answerOverhead;
@@ -142,7 +138,7 @@ export class Sessions {
   }
 
   save(): Uint8Array {
-    return table.encode([...this.#sessions]);
+    return table.encode({ sessions: [...this.#sessions], limits: this.#limits });
   }
 
   /** Replaces the table with an encoded table. Throws if the bytes are invalid. */
@@ -150,7 +146,8 @@ export class Sessions {
     this.#replace(table.decode(bytes));
   }
 
-  #replace(sessions: Iterable<readonly [number, Session]>): void {
+  #replace({ sessions, limits }: Table): void {
+    this.#limits = limits;
     this.#sessions = new UseOrder(sessions);
     this.#bytes = 0;
     for (const [, session] of this.#sessions) this.#bytes += bytesOf(session);
@@ -164,11 +161,11 @@ export class Sessions {
 
   /** Returns the whole table as records. */
   records(): Map<string, Uint8Array> {
-    return recordsOf(this.#sessions);
+    return recordsOf({ sessions: [...this.#sessions], limits: this.#limits });
   }
 
   /** Throws `RecordFormatError`. */
   loadRecords(records: ReplicaRecords): void {
-    this.#replace(sessionsFrom(records));
+    this.#replace(tableFrom(records));
   }
 }

@@ -117,12 +117,8 @@ async function insist(
     try {
       return await attempt;
     } catch (error) {
-      // If a retry is refused, the earlier attempt may still take effect.
-      if (!isNamed(error, "TimeoutError", "OutcomeUnknownError"))
-        throw isRetry
-          ? Object.assign(new Error((error as Error).message), { name: (error as Error).name })
-          : error;
       if (isRetry && mayCommit(error) === false) proposal.wasDenied = true;
+      if (!isNamed(error, "TimeoutError", "OutcomeUnknownError")) throw error;
       isRetry = mayCommit(error) !== false;
       attempt = isRetry ? session.retry(sequence, command, laterWait) : session.propose(command, laterWait);
       if (!isRetry) sequence = session.sequence;

@@ -1,7 +1,7 @@
 import { type NodeId, TimeoutError } from "@coterie/host";
 import type { AskRequest } from "../../gen/follow.ts";
 import { type FollowChannels, heartbeatMs, methods } from "../channels.ts";
-import { changedMembers, nothing, type Serving, type Within } from "./serving.ts";
+import { abandoned, changedMembers, nothing, type Serving, UncertainError, type Within } from "./serving.ts";
 
 /** Handles requests from nodes without a copy of the service's state. `from` is the sender, as verified by the transport. */
 export interface ClientHandler {
@@ -31,22 +31,23 @@ export function serveClients<Command, Result, Query, Answer>(
     }
   };
 
-  const order = calls.serve(
-    methods.order,
-    ({ question = nothing, number }: AskRequest, call) =>
-      serving.answer(call, number, async (wait) => {
-        serving.demandRoom();
-        departure.open++;
-        try {
-          return await clientHandler.order(question, call.from, wait);
-        } finally {
-          departure.open--;
-        }
-      }),
-    { once: true },
+  const order = serving.gate.serve(methods.order, ({ question = nothing }: AskRequest, call) =>
+    serving.answer(call, async (wait) => {
+      serving.demandRoom();
+      departure.open++;
+      try {
+        return await clientHandler.order(question, call.from, wait);
+      } catch (error) {
+        if (call.signal.aborted && error === call.signal.reason) throw abandoned();
+        if (typeof (error as { readonly mayCommit?: unknown } | null)?.mayCommit === "boolean") throw error;
+        throw new UncertainError("", { cause: error });
+      } finally {
+        departure.open--;
+      }
+    }),
   );
   const ask = calls.serve(methods.ask, async ({ question, since, membersVersion }: AskRequest, call) => {
-    const response = await serving.answer(call, undefined, async (wait) => {
+    const response = await serving.answer(call, async (wait) => {
       if (question === undefined) return serving.barrier(wait);
       serving.demandState();
       await caughtUp(since, call.deadline);

@@ -4,14 +4,13 @@ import type { IncomingCall } from "@coterie/transport";
 import { compareHistories } from "../../core/history.ts";
 import { MembersBehindError } from "../../errors.ts";
 import type { ForwardRequest, ForwardResponse } from "../../gen/follow.ts";
-import { commandTooNew, type FollowChannels, methods } from "../channels.ts";
+import { commandTooNew, methods } from "../channels.ts";
 import { renewedMsMax } from "../renewed-calls.ts";
-import type { Serving } from "./serving.ts";
+import { abandoned, type Serving } from "./serving.ts";
 
 /** Serves `forward`, which proposes a follower's command, or awaits a barrier. */
 export function serveCommands<Command, Result, Query, Answer>(
   serving: Serving<Command, Result, Query, Answer>,
-  calls: FollowChannels["calls"],
 ): Disposable {
   const { host, feed, log } = serving;
   const propose = proposerOf(serving);
@@ -25,10 +24,10 @@ export function serveCommands<Command, Result, Query, Answer>(
   };
 
   const forward = (
-    { command, commandVersion = 0, hasSignal = false, history: followed, number }: ForwardRequest,
+    { command, commandVersion = 0, hasSignal = false, history: followed }: ForwardRequest,
     call: IncomingCall,
   ): Promise<ForwardResponse> =>
-    serving.answer(call, number, async ({ timeoutMs }) => {
+    serving.answer(call, async ({ timeoutMs }) => {
       serving.demandMember(call.from);
       const relation = followed && compareHistories(followed, log.history);
       if (relation === "earlier" || relation === "rival")
@@ -45,17 +44,12 @@ export function serveCommands<Command, Result, Query, Answer>(
       return result;
     });
 
-  // A command that arrives twice is proposed only once.
-  return calls.serve(
-    methods.forward,
-    (request, call) => {
-      const response = forward(request, call);
-      return request.command === undefined
-        ? response.then((one) => ({ ...one, history: serving.history() }))
-        : response;
-    },
-    { once: true },
-  );
+  return serving.gate.serve(methods.forward, (request, call) => {
+    const response = forward(request, call);
+    return request.command === undefined
+      ? response.then((one) => ({ ...one, history: serving.history() }))
+      : response;
+  });
 }
 
 function proposerOf<Command, Result, Query, Answer>(
@@ -73,6 +67,8 @@ function proposerOf<Command, Result, Query, Answer>(
     departure.open++;
     try {
       return await log.propose(command, { timeoutMs, signal, caller: { caller: sender } });
+    } catch (error) {
+      throw signal?.aborted && error === signal.reason ? abandoned() : error;
     } finally {
       departure.open--;
       if (--sender.open === 0) senders.delete(call.from);

@@ -29,6 +29,7 @@ export function serveCopies<Command, Result, Query, Answer>(
   return copies.offer(copyStream, (offset, { from }) => {
     serving.demandMember(from);
     serving.demandState();
+    serving.demandAgreedState();
     // The state has changed since, so a new copy cannot continue an interrupted transfer.
     if (offset > 0 || clock.now() < copiesAt) throw changed();
     if (feed.machine.isOnDisk) return send(() => feed.storedCopy());

@@ -15,7 +15,7 @@ export function serveFeed<Command, Result, Query, Answer>(
   const { clock } = host;
   const links = linksOf(host.transport);
 
-  const follow = async (from: NodeId, after: number): Promise<FollowResponse> => {
+  const follow = async (from: NodeId, after: number): Promise<Omit<FollowResponse, "start">> => {
     const deadline = clock.now() + heartbeatMs;
     do {
       departure.admit(from);
@@ -32,6 +32,11 @@ export function serveFeed<Command, Result, Query, Answer>(
     // Followers of a summary without versions do not apply the log's own commands.
     if (feed.machine.version !== undefined)
       versions.admit(from, machineVersion, log.status().requiredVersion ?? 0);
-    return { ...news, members: changedMembers(log, membersVersion), history: serving.history() };
+    return {
+      ...news,
+      members: changedMembers(log, membersVersion),
+      history: serving.history(),
+      start: serving.gate.start,
+    };
   });
 }

@@ -5,13 +5,13 @@ import type { IncomingCall } from "@coterie/transport";
 import type { ConsensusStatus } from "../../consensus.ts";
 import type { History } from "../../core/history.ts";
 import type { Members } from "../../core/members.ts";
-import { WitnessError } from "../../errors.ts";
-import type { CurrentMembers, ForwardResponse, Refusal, RequestNumber } from "../../gen/follow.ts";
+import { DivergedError, WitnessError } from "../../errors.ts";
+import type { CurrentMembers, ForwardResponse, Refusal } from "../../gen/follow.ts";
 import type { LogOptions } from "../../options.ts";
 import { OutsiderError } from "../../outsiders.ts";
 import type { ReplicatedLog } from "../../replicated-log.ts";
+import type { CommandGate } from "../command-gate.ts";
 import { Departure } from "../departure.ts";
-import { Duplicates } from "../duplicates.ts";
 import type { Feed } from "../feed.ts";
 import type { FollowerVersions } from "../follower-versions.ts";
 
@@ -40,21 +40,23 @@ export class Serving<Command, Result, Query, Answer> {
   readonly settings: FollowersSettings;
   readonly feed: Feed<Command, Result, Query, Answer>;
   readonly log: ServedLog<Command, Result, Query, Answer>;
+  readonly gate: CommandGate;
   readonly departure: Departure;
   readonly #isDraining: () => boolean | undefined;
-  readonly #duplicates: Duplicates = new Duplicates();
 
   constructor(
     host: Host,
     settings: FollowersSettings,
     feed: Feed<Command, Result, Query, Answer>,
     log: ServedLog<Command, Result, Query, Answer>,
+    gate: CommandGate,
     isDraining: () => boolean | undefined,
   ) {
     this.host = host;
     this.settings = settings;
     this.feed = feed;
     this.log = log;
+    this.gate = gate;
     this.departure = new Departure(host);
     this.#isDraining = isDraining;
   }
@@ -77,6 +79,14 @@ export class Serving<Command, Result, Query, Answer> {
   /** A witness's log advances, but its state machine stays empty. */
   demandState(): void {
     if (this.settings.isWitness) throw new WitnessError("serve its state", this.log.status().leader);
+  }
+
+  /** A follower must neither copy a state that is in doubt, nor answer reads on its word. */
+  demandAgreedState(): void {
+    const { id, group, appliedIndex, isDiverged } = this.log.status();
+    if (!isDiverged) return;
+    const text = `The state of group ${group} on ${id} differs from that of another member, so it refuses calls. Its own calls and warnings name the way out.`;
+    throw new DivergedError(group, appliedIndex, [], text);
   }
 
   /** A follower with a full disk forwards no commands, so their sender must try another member. */
@@ -103,26 +113,15 @@ export class Serving<Command, Result, Query, Answer> {
 
   async barrier(wait: Wait): Promise<Uint8Array> {
     await this.log.barrier(wait);
+    this.demandAgreedState();
     return nothing;
   }
 
-  #demandNew(from: NodeId, number: RequestNumber | undefined): void {
-    if (number && this.#duplicates.has(from, number))
-      throw new TimeoutError("This command has arrived before, and its result is no longer stored.", {
-        mayCommit: true,
-      });
-  }
-
   /** Returns the result of a request, or the reason for its failure. */
-  async answer(
-    call: IncomingCall,
-    number: RequestNumber | undefined,
-    work: (wait: Within) => Promise<Uint8Array>,
-  ): Promise<ForwardResponse> {
+  async answer(call: IncomingCall, work: (wait: Within) => Promise<Uint8Array>): Promise<ForwardResponse> {
     const { host, log } = this;
+    const { start } = this.gate;
     try {
-      // This comes first: a refused command may go to another member, and a duplicate must not be sent there.
-      this.#demandNew(call.from, number);
       this.departure.admit(call.from);
       // A removed member would never learn the result.
       if (this.#isDraining() || (log.status() as Partial<ConsensusStatus>).isRemoved)
@@ -136,10 +135,10 @@ export class Serving<Command, Result, Query, Answer> {
         },
       };
       const result = await work(wait);
-      return { result, index: log.status().appliedIndex, leader: this.leader() };
+      return { result, index: log.status().appliedIndex, leader: this.leader(), start };
     } catch (error) {
       const refusal = refusalOf(error as Error);
-      return { result: nothing, index: 0, refusal, leader: this.leader() };
+      return { result: nothing, index: 0, refusal, leader: this.leader(), start };
     }
   }
 }
@@ -158,12 +157,22 @@ export function changedMembers(log: object, known: number | undefined): CurrentM
   };
 }
 
+/** The errors that concern only one member. */
+const localErrors = [TimeoutError, BusyError, StoppedError, WitnessError, DivergedError];
+
+/** Wraps an error of a service's handler that does not say whether the command had an effect. */
+export class UncertainError extends Error {}
+
+/** An aborted proposal may still be committed, whatever the signal's reason says. */
+export const abandoned = (): Error => new TimeoutError("The command was given up.", { mayCommit: true });
+
 function refusalOf(error: Error & { readonly code?: unknown; readonly mayCommit?: unknown }): Refusal {
+  if (error instanceof UncertainError) return { ...refusalOf(error.cause as Error), isUncertain: true };
   const { code, message, mayCommit } = error;
   return {
     code: String(code ?? error.name),
     message,
     mayCommit: mayCommit === true,
-    elsewhere: [TimeoutError, BusyError, StoppedError, WitnessError].some((kind) => error instanceof kind),
+    elsewhere: localErrors.some((kind) => error instanceof kind),
   };
 }

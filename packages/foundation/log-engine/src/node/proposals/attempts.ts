@@ -6,9 +6,14 @@ export class Attempts {
   #highest = 0;
 
   begin(sequence: number, isRetry: boolean): void {
-    if (!isRetry || (sequence > this.#highest && !this.#alone.has(sequence))) this.#alone.add(sequence);
+    if (isRetry ? !this.mayHaveEffect(sequence) : !this.#alone.has(sequence)) this.#alone.add(sequence);
     // Neither call can deny an effect from now on.
     else this.end(sequence, true);
+  }
+
+  /** Whether any call so far may take effect, or has taken effect. */
+  mayHaveEffect(sequence: number): boolean {
+    return sequence <= this.#highest || this.#alone.has(sequence);
   }
 
   /** Whether another call than the running one may take effect, or has taken effect. */

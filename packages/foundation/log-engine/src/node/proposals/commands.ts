@@ -1,6 +1,9 @@
+import type { Clock } from "@coterie/host";
 import type { LoggedCommand, Outcome } from "@coterie/state-machine";
-import { checkedVersion, commandBytes } from "@coterie/state-machine/internal";
+import { checkedVersion, commandBytes, sessionLimits } from "@coterie/state-machine/internal";
+import type { SessionLimits } from "../../gen/log.ts";
 import { Checks, type ProposeOptions } from "../../options.ts";
+import { uniqueId } from "../../unique-id.ts";
 import type { Opened } from "../open.ts";
 import type { Agreement } from "../repair/agreement.ts";
 import type { Proposer } from "./proposer.ts";
@@ -20,12 +23,14 @@ export class Commands<Command, Result> {
   readonly #opened: OpenedMember<Command, Result>;
   readonly #parts: CommandsParts<Result>;
   readonly #checks: Checks;
+  readonly #sessionLimits: SessionLimits;
   #isEndingSessions = false;
 
   constructor(opened: OpenedMember<Command, Result>, parts: CommandsParts<Result>) {
     this.#opened = opened;
     this.#parts = parts;
     this.#checks = new Checks(opened.protocol.errors);
+    this.#sessionLimits = sessionLimits(opened.options.sessions);
   }
 
   propose(command: Command, options: ProposeOptions): Promise<Result> {
@@ -86,17 +91,22 @@ export class Commands<Command, Result> {
   }
 
   async openSession(options: ProposeOptions): Promise<Session<Command, Result>> {
-    const outcome = await this.#parts.submit({ kind: "open" }, options);
-    if (outcome.type !== "session") throw new TypeError(`opening a session was answered by ${outcome.type}`);
     const { host, limits, replica } = this.#opened;
+    const opening = { session: uniqueId(host), limits: this.#sessionLimits };
+    const outcome = await this.#parts.submit({ kind: "open", ...opening }, options);
+    if (outcome.type !== "session") throw new TypeError(`opening a session was answered by ${outcome.type}`);
     const { proposer } = this.#parts;
     return new Session(outcome.session, {
       encode: (command) => this.#encode(command),
       propose: (command, proposeOptions) => this.#propose(command, proposeOptions),
       close: async (session) => void (await this.#parts.submit({ kind: "close", session }, {})),
-      clock: host.clock,
+      // The timer that groups share ends with them, but a session's calls on a closed member must still end.
+      clock: (host.clock as { readonly lasting?: Clock }).lasting ?? host.clock,
       limits,
-      answersMax: replica.answersMax,
+      // A later session may bring other limits.
+      get answersMax() {
+        return replica.answersMax;
+      },
       busy: (what) => proposer.busy(what),
       timedOut: (timeoutMs, mayCommit = false) => proposer.timedOut(timeoutMs, mayCommit),
     });

@@ -1,10 +1,13 @@
-import { BusyError, type Clock, TimeoutError, Waiting } from "@coterie/host";
-import { oldestKey } from "@coterie/node-kit";
+import { BusyError, type Clock, StoppedError, sleep, TimeoutError, Waiting } from "@coterie/host";
+import { errorText, OptionError as MistakeError, oldestKey } from "@coterie/node-kit";
 import { ResultNotKeptError, SessionExpiredError } from "@coterie/state-machine";
 import { OptionError, OutcomeUnknownError } from "../../errors.ts";
 import type { Limits, ProposeOptions } from "../../options.ts";
 import { shedReason } from "../../overload/fair-queue.ts";
 import { Attempts } from "./attempts.ts";
+
+/** A refused retry waits this long, or a loop that retries while `mayCommit` is true would block the process. */
+const refusalPauseMs = 10;
 
 interface SessionParts<Command, Result> {
   /** Encodes a command. Throws what the state machine's codec throws. */
@@ -162,9 +165,18 @@ export class Session<Command, Result> {
       throw new OptionError(
         "The command was refused before it got a number, and had no effect. Propose it again.",
       );
-    if (this.#held.has(sequence)) throw this.#parts.busy(`Command ${sequence} waits for an earlier one.`);
+    if (this.#held.has(sequence))
+      throw await this.#inDoubt(this.#parts.busy(`Command ${sequence} waits for an earlier one.`));
+    let encoded: Uint8Array;
+    try {
+      encoded = this.#parts.encode(command);
+    } catch (error) {
+      throw saysNoEffect(error) && this.#attempts.mayHaveEffect(sequence)
+        ? await this.#inDoubt(error)
+        : error;
+    }
     this.#refused.delete(sequence);
-    return this.#propose(sequence, this.#parts.encode(command), options, true);
+    return this.#propose(sequence, encoded, options, true);
   }
 
   async #propose(
@@ -174,14 +186,7 @@ export class Session<Command, Result> {
     isRetry = false,
   ): Promise<Result> {
     const { clock, limits, timedOut } = this.#parts;
-    const began = isRetry ? clock.now() : 0;
-    let hasWaited = false;
     let mayCommit = true;
-    const cancel = isRetry
-      ? clock.wake(began, () => {
-          hasWaited = true;
-        })
-      : undefined;
     this.#join(sequence, 1);
     this.#attempts.begin(sequence, isRetry);
     try {
@@ -197,15 +202,24 @@ export class Session<Command, Result> {
       }
       if (error instanceof TimeoutError && !isAborted)
         throw timedOut(options.timeoutMs ?? limits.timeoutMs, true);
-      // An immediate refusal stays as it is, or a loop that retries while `mayCommit` is true would block the process.
-      if (!hasWaited) throw error;
-      throw Object.assign(timedOut(Math.round(clock.now() - began), true), { cause: error });
+      throw await this.#inDoubt(error);
     } finally {
-      cancel?.();
       this.#attempts.end(sequence, mayCommit);
       if (this.#unanswered.has(sequence)) this.#leaveLater(sequence);
       this.#release();
     }
+  }
+
+  /** Returns the error for a call that was refused, while another call of the same command may take effect. */
+  async #inDoubt(cause: unknown): Promise<Error> {
+    await sleep(this.#parts.clock, refusalPauseMs);
+    const message = `This attempt was refused, but another attempt of the command may take effect. ${errorText(cause)}`;
+    // Callers must see that these errors will last. The other classes promise that a call had no effect.
+    const error =
+      cause instanceof StoppedError || cause instanceof MistakeError
+        ? Object.assign(Reflect.construct(Error, [message], cause.constructor), cause)
+        : this.#parts.timedOut(refusalPauseMs, true);
+    return Object.assign(error, { message, cause, mayCommit: true });
   }
 
   /** A failed call keeps its place until the next turn, because its caller has not seen the error yet, and may retry. */

@@ -6,10 +6,17 @@ import {
   Replica,
   SessionExpiredError,
 } from "@coterie/state-machine";
+import { outcomeOf } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
 import { type Command, Registers } from "../../../src/contract/registers.ts";
-import { BusyError, OutcomeUnknownError, TimeoutError } from "../../../src/errors.ts";
+import {
+  BusyError,
+  OptionError,
+  OutcomeUnknownError,
+  StoppedError,
+  TimeoutError,
+} from "../../../src/errors.ts";
 import { Session } from "../../../src/node/proposals/session.ts";
 import type { OnceOptions } from "../../../src/options.ts";
 
@@ -126,11 +133,12 @@ test("a command that waits for an earlier one ends by its deadline or signal, wi
   const controller = new AbortController();
   const aborted = log.session.propose({ key: "aborted", value: 1 }, { signal: controller.signal });
   const next = log.session.propose({ key: "next", value: 1 });
-  await t.throwsAsync(log.session.retry(flying + 1, { key: "late", value: 1 }), { instanceOf: BusyError });
+  const retry = t.throwsAsync(log.session.retry(flying + 1, { key: "late", value: 1 }));
   log.advance(10);
   controller.abort(new Error("enough"));
   t.false((await t.throwsAsync(late, { instanceOf: TimeoutError }))!.mayCommit);
   await t.throwsAsync(aborted, { message: "enough" });
+  t.like(await retry, { mayCommit: true, cause: { name: "BusyError" } }, "the first call was still waiting");
   for (let i = 0; i <= flying; i++) await log.applyOne(0);
   t.true((await Promise.all([...sent, next])).every(Boolean));
   t.is(log.machine.query("late"), null);
@@ -201,18 +209,24 @@ test("a new command does not overtake one that has just stopped waiting", async 
 
 test("a retry without an effect leaves the outcome of the first call open", async (t) => {
   const timeout = (mayCommit: boolean): Error => new TimeoutError("A proposal", 1, null, mayCommit);
-  for (const [first, second, mayCommit, answered] of [
-    [timeout(true), timeout(false), true, 0],
-    [timeout(true), new BusyError("It"), false, 0],
-    [timeout(false), timeout(false), false, 1],
+  for (const [first, second, name, mayCommit, answered] of [
+    [timeout(true), timeout(false), "TimeoutError", true, 0],
+    [timeout(true), new BusyError("It"), "TimeoutError", true, 0],
+    [timeout(true), new StoppedError(false), "StoppedError", true, 0],
+    [timeout(false), timeout(false), "TimeoutError", false, 1],
+    [timeout(false), new BusyError("It"), "BusyError", false, 1],
   ] as const) {
-    const { session, proposed } = new SlowLog();
+    const log = new SlowLog();
+    const { session, proposed } = log;
     const command = { key: "x", value: 1 };
     const call = session.propose(command).catch(() => session.retry(1, command));
     proposed.shift()!.end(first);
     await settled();
     proposed.shift()!.end(second);
-    t.like(await t.throwsAsync(call), { name: second.name, mayCommit });
+    const failure = t.throwsAsync(call, name === second.name ? { instanceOf: second.constructor } : undefined);
+    await settled();
+    log.advance(10);
+    t.like(await failure, { name, mayCommit });
     void session.propose(command);
     t.is(proposed[0]!.once.answered, answered);
   }
@@ -250,7 +264,10 @@ test("a retry that has waited never denies an effect, also after the session has
     const retry = log.session.retry(1, command);
     log.advance(1);
     log.proposed.pop()!.end(refusal);
-    t.like(await t.throwsAsync(retry), { name: "TimeoutError", mayCommit: true });
+    const failure = t.throwsAsync(retry);
+    await settled();
+    log.advance(10);
+    t.like(await failure, { name: "TimeoutError", mayCommit: true });
   }
 });
 
@@ -261,4 +278,24 @@ test("a call does not deny an effect while a retry of its command runs", async (
   void session.retry(1, command);
   proposed[0]!.end(new TimeoutError("A proposal", 1, null, false));
   t.like(await t.throwsAsync(first), { mayCommit: true });
+});
+
+test("a retry that cannot be encoded denies no effect, and leaves the process a turn", async (t) => {
+  const log = new SlowLog();
+  log.session.propose({ key: "x", value: 1 }).catch(() => {});
+  await log.applyOne(0, true);
+  const mistake = new OptionError("No");
+  const retry = outcomeOf(
+    log.session.retry(1, {
+      value: 1,
+      get key(): string {
+        throw mistake;
+      },
+    }),
+  );
+  await settled();
+  t.is(retry.is, "pending");
+  log.advance(10);
+  await settled();
+  t.like(retry.error, { code: mistake.code, mayCommit: true, cause: mistake });
 });
