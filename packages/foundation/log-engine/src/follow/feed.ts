@@ -84,7 +84,7 @@ export class Feed<Command, Result, Query, Answer> {
       },
       ...(inner.prepareApply && {
         prepareApply: (command, at) => {
-          this.#isStored = false;
+          this.#isStored = !inner.isOnDisk;
           this.#isWithin = !inner.prepareApply!(command, at);
           return !this.#isWithin;
         },
