@@ -68,6 +68,17 @@ export function testDigests(name, create) {
     },
   );
 
+  scene("a group whose first entry is in a snapshot without commands still checks its replays", async (t) => {
+    const { call, restart, deposit, read } = banks(create, ["a"]);
+    await read("a");
+    await call("a", (member) => member.close());
+    await restart("a");
+    await read("a");
+    await deposit();
+    await restart("a", { extra: () => -1 });
+    t.is(await read("a"), "StoppedError");
+  });
+
   scene("the token accepts one changed replay, and always accepts all", async (t) => {
     const { failures, restart, deposit, read } = banks(create, ["a"]);
     // The process ends before the state is quiet.

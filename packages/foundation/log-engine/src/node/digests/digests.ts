@@ -89,7 +89,7 @@ export class Digests {
     const { index, kind, data } = entry;
     if (kind === EntryKind.COMMAND) this.#lastCommand = index;
     else if (index === 1 && kind === EntryKind.NOOP && FirstEntry.decode(data).enforcesDigests)
-      this.#stored.enforce(true);
+      this.#stored.enforce();
     if (this.#isStopped || this.replay.isPending) return;
     if (this.#hasOwnDigest && index % this.#opened.limits.digestEntries === 0) this.#hashing.now({});
     else if (kind === EntryKind.COMMAND && this.#isSampled) this.#hashing.applied(entry);

@@ -51,10 +51,8 @@ export class StoredDigests {
     this.#write({ digests, wallMs: this.#clock.wall() });
   }
 
-  /** `isKnownAgain`: the next start finds the same reason, so the fact can wait for the next write. */
-  enforce(isKnownAgain = false): void {
-    if (isKnownAgain) this.#record = { ...this.#record, isEnforced: true };
-    else if (!this.isEnforced) this.#write({ isEnforced: true });
+  enforce(): void {
+    if (!this.isEnforced) this.#write({ isEnforced: true });
   }
 
   doubt(doubtedAt: number): void {
