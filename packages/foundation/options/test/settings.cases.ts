@@ -70,6 +70,11 @@ function warningsOf(env: Record<string, string>): string[] {
   return warnings;
 }
 
+test("every reader accepts the variable that each host reads for replays", (t) => {
+  t.deepEqual(warningsOf({ COTERIE_ACCEPT_REPLAY: "always" }), []);
+  t.throws(() => warningsOf({ COTERIE_ACEPT_REPLAY: "always" }), { message: /mean COTERIE_ACCEPT_REPLAY/ });
+});
+
 test("a misspelled variable is refused with the right name, and without its value", (t) => {
   const names = ["COTERIE_SEED", "coterie_seeds", "COTERIE-SEEDS", "COTERIESEEDS", "COTERIE_SEDES"];
   for (const name of names)
