@@ -1438,6 +1438,9 @@ importers:
       '@coterie/host':
         specifier: workspace:^
         version: link:../host
+      '@coterie/log-engine':
+        specifier: workspace:*
+        version: link:../log-engine
       '@coterie/node-kit':
         specifier: workspace:^
         version: link:../node-kit
@@ -3252,6 +3255,9 @@ importers:
       '@coterie/state-machine':
         specifier: workspace:*
         version: link:../../packages/foundation/state-machine
+      '@coterie/storage':
+        specifier: workspace:*
+        version: link:../../packages/foundation/storage
       '@coterie/test-support':
         specifier: workspace:*
         version: link:../test-support

@@ -4,6 +4,7 @@ import { createRaft, type RaftHandle } from "@coterie/raft";
 import { type Operation, type Stage, simulatedAddress } from "@coterie/simulation";
 import { createStack, type Founders, type Part, type Stack } from "@coterie/stack";
 import { stateMachine } from "@coterie/state-machine";
+import { readAtomicFile } from "@coterie/storage";
 import { createRpc } from "@coterie/transport";
 import { withAddresses } from "./addresses.ts";
 
@@ -16,6 +17,11 @@ const releases: readonly Readonly<Record<string, readonly string[]>>[] = [
   { third: ["c", "d"] },
 ];
 export const lastRelease: number = releases.length - 1;
+/** The names of the groups and synods that a release lacks. */
+export const namesAfter = (release: number): string[] =>
+  releases
+    .slice(release + 1)
+    .flatMap((parts) => Object.values(parts).flatMap((names) => [`synod-${names[0]}`, ...names]));
 export const founders: readonly NodeId[] = ["n1", "n2", "n3"];
 
 /** Where the function of a release's newest part throws: once the nodes have agreed on its synod, or once its groups are open. */
@@ -41,6 +47,8 @@ export interface Machine {
 export interface StackNode {
   stack?: Stack<Record<string, unknown>>;
   readonly counters: Map<string, Counter>;
+  /** Unlike `counters`, it also has the groups of a part that is not open. */
+  readonly members: Map<Counter, Known>;
   hasJoined: boolean;
   /** Whether it has opened its parts with other founders than the cluster's. */
   hasGuessed?: boolean;
@@ -49,8 +57,12 @@ export interface StackNode {
 }
 
 /** What the checks know of one group. */
-interface Known {
-  readonly founders: readonly NodeId[];
+export interface Known {
+  readonly name: string;
+  /** Whether the operator has tried to drop it, or has succeeded. */
+  drop?: "tried" | "done";
+  /** Unknown until a folder has been told. */
+  founders?: readonly NodeId[];
   /** The folder that has acted as each founder. */
   readonly founded: Map<NodeId, object>;
   /** The folder whose vote has last counted for each id. */
@@ -59,6 +71,8 @@ interface Known {
   membersIndex: number;
   /** The highest count that any caller has seen. */
   count: number;
+  /** How many writes were tried. */
+  writes: number;
 }
 
 const raftOptions = { electionTimeoutMs: 500, journalSegmentBytes: 16_384, commandBytesMax: 1_024 } as const;
@@ -73,7 +87,10 @@ export class Machines {
   readonly all: Map<NodeId, Machine> = new Map(
     founders.map((id) => [id, { release: 0, founds: true, folder: {}, life: {} }]),
   );
+  /** By the name and the count of its drops. */
   readonly groups: Map<string, Known> = new Map();
+  /** For each life, the groups that had taken a write before it began. */
+  readonly owed: Map<object, readonly Known[]> = new Map();
   /** A machine whose program must not run, even if a fault restarts it. */
   paused: NodeId | undefined;
   readonly #history: Operation<unknown>[];
@@ -81,7 +98,7 @@ export class Machines {
   constructor(stage: Stage<StackNode>, history: Operation<unknown>[]) {
     this.stage = stage;
     this.#history = history;
-    this.#noteFounders("a", "", {}, { ids: founders, isFounder: false });
+    this.#noteFounders(this.#known("a", 0), "", {}, { ids: founders, isFounder: false });
   }
 
   /** The machines that belong to the cluster, or are meant to. */
@@ -105,10 +122,11 @@ export class Machines {
   }
 
   async start(simulated: Host): Promise<StackNode> {
-    const node: StackNode = { counters: new Map(), hasJoined: false, failure: undefined };
+    const node: StackNode = { counters: new Map(), members: new Map(), hasJoined: false, failure: undefined };
     const machine = this.all.get(simulated.id);
     if (machine === undefined || simulated.id === this.paused) return node;
-    const { release, fault, founds, listsAll, isRemoved } = machine;
+    const { release, fault, founds, listsAll, isRemoved, life } = machine;
+    if (!this.owed.has(life)) this.owed.set(life, this.written);
     const addresses = this.#addressesFor(simulated.id, listsAll ? [simulated.id, ...this.ids] : founders);
     const warn: Host["warn"] = (text, fields) => {
       if (node.failure && text.includes(node.failure.error.message)) node.failure.isLogged = true;
@@ -119,12 +137,17 @@ export class Machines {
       const isOtherGroup = error.name === "FirstMembersError";
       const hasGuessed =
         node.hasGuessed && (isOtherGroup || error.message.includes("has now met its cluster"));
-      if (!hasGuessed && !(isOtherGroup && isRemoved)) return simulated.fail(error);
+      // It also restarts a node that has opened a dropped group, which it learns from the stack or from the new group.
+      const hasOldGroup = [...node.members.values()].some(({ drop }) => drop);
+      const missedDrop =
+        error.message.includes("learned that it was dropped") || (isOtherGroup && hasOldGroup);
+      if (!hasGuessed && !missedDrop && !(isOtherGroup && isRemoved)) return simulated.fail(error);
       const { world } = this.stage;
       if (hasGuessed) this.stage.count("wrong founders");
+      if (missedDrop) this.stage.count("opens a dropped group");
       world.at(world.now, () => {
         world.crash(simulated.id, "process");
-        if (hasGuessed) world.start(simulated.id);
+        if (hasGuessed || missedDrop) world.start(simulated.id);
       });
     };
     const host = withHost(withAddresses(simulated, addresses, this.addressOf), { warn, fail });
@@ -155,17 +178,41 @@ export class Machines {
     void (async () => {
       for (; !hasLeft; await sleep(host.clock, 1_000)) {
         node.hasJoined ||= await stack.join().then(
-          () => true,
-          () => false,
+          () => {
+            this.#checkVotes(host.id, life);
+            return true;
+          },
+          (error: Error) => {
+            if (error.message.includes("has a new folder, and needs"))
+              this.stage.count("waits for an absent group");
+            return false;
+          },
         );
         if (node.hasJoined && isRemoved)
           this.stage.violate("removed node returns", `${host.id} has joined again`);
       }
       delete node.stack;
       node.counters.clear();
+      node.members.clear();
       await stack.close();
     })();
     return node;
+  }
+
+  /** The groups that have taken a write. */
+  get written(): Known[] {
+    return [...this.groups.values()].filter(({ count }) => count > 0);
+  }
+
+  /** The operator takes a node that has joined as leave to replace the next one. */
+  #checkVotes(id: NodeId, life: object): void {
+    this.observe();
+    for (const { name, drop, holders } of this.owed.get(life)!)
+      if (!drop && holders.get(id) !== life)
+        this.stage.violate(
+          "ready without a vote",
+          `${id} has joined, but its folder does not count in ${name}`,
+        );
   }
 
   /** A node must log the error of its part, and reading the part must throw that error. The runner checks that the host lives on. */
@@ -194,37 +241,68 @@ export class Machines {
     node.hasGuessed ||= part.roster.founders.join() !== founders.join();
     const synod = part
       .founders(`synod-${names[0]}`)
-      .then((own) => this.#noteFounders(`${names[0]} as a synod`, host.id, folder, own));
+      .then(async (own) =>
+        this.#noteFounders(await this.#knownOn(host, `synod-${names[0]}`), host.id, folder, own),
+      );
+
     // The first group opens at once, so also on a folder that only claims to be a founder.
     const isDecided = names[0] !== "a";
     if (isDecided) await synod;
     else synod.catch(() => {});
     reach("before its groups");
     for (const group of names) {
-      const counter = await part.group(group, (voters) => {
+      let known: Known | undefined;
+      const counter = await part.group(group, async (voters) => {
+        known = isDecided ? await this.#knownOn(host, group) : this.#known(group, 0);
         if (voters.length > 0 && isDecided)
-          this.#noteFounders(group, host.id, folder, { ids: voters, isFounder: true });
+          this.#noteFounders(known, host.id, folder, { ids: voters, isFounder: true });
         return createRaft(host, { group, voters, stateMachine: counting, ...raftOptions });
       });
+      if (known) node.members.set(counter, known);
       opened.push([group, opening.use(counter)]);
     }
     reach("after its groups");
     for (const [group, counter] of opened) node.counters.set(group, counter);
     await synod;
+    part.onJoin(() =>
+      part.founders("late").then(
+        () => this.stage.violate("late group", `${host.id} has opened a group after its part's function`),
+        () => {},
+      ),
+    );
     return opening.move();
   }
 
-  #noteFounders(group: string, id: NodeId, folder: object, { ids, isFounder }: Founders): void {
-    const fresh: Known = {
-      founders: ids,
+  #known(name: string, drops: number): Known {
+    const key = `${name} ${drops}`;
+    if (this.groups.has(key)) return this.groups.get(key)!;
+    const known = {
+      name,
       founded: new Map(),
       holders: new Map(),
-      voters: ids,
+      voters: [],
       membersIndex: 0,
       count: 0,
+      writes: 0,
     };
-    const known = this.groups.get(group) ?? fresh;
-    this.groups.set(group, known);
+    this.groups.set(key, known);
+    if (drops > 0) this.stage.count("name is used again");
+    const before = this.groups.get(`${name} ${drops - 1}`);
+    if (before && !before.drop) this.stage.violate("two groups", `${name} begins again without a drop`);
+    return known;
+  }
+
+  /** Which group of this name a node opens. Undefined if it has just learned of a drop, and is about to stop. */
+  async #knownOn(host: Host, name: string): Promise<Known | undefined> {
+    const stored = JSON.parse(new TextDecoder().decode(await readAtomicFile(host.disk, "stack/groups")));
+    const { drops = 0, chosen } = new Map<string, { drops?: number; chosen?: unknown }>(stored).get(name)!;
+    return drops > 0 && !chosen ? undefined : this.#known(name, drops);
+  }
+
+  #noteFounders(known: Known | undefined, id: NodeId, folder: object, { ids, isFounder }: Founders): void {
+    if (known === undefined) return;
+    const group = known.name;
+    if (known.founders === undefined) known.founders = known.voters = ids;
     if (known.founders.join() !== ids.join())
       this.stage.violate("two groups", `${group} has the founders ${known.founders}, and on ${id} ${ids}`);
     if (!isFounder) return;
@@ -236,10 +314,9 @@ export class Machines {
   /** Notes whose votes count. */
   observe(): void {
     for (const [id, { life }] of this.all)
-      for (const [group, counter] of this.stage.world.node(id)?.counters ?? []) {
-        const known = this.groups.get(group);
+      for (const [counter, known] of this.stage.world.node(id)?.members ?? []) {
         const { members, commitIndex, isUnconfirmed } = counter.inspect();
-        if (known === undefined || commitIndex === 0) continue;
+        if (commitIndex === 0) continue;
         if (members.index > known.membersIndex)
           [known.voters, known.membersIndex] = [members.voters, members.index];
         if (members.isVoter(id) && !isUnconfirmed) known.holders.set(id, life);
@@ -249,17 +326,25 @@ export class Machines {
   /** Whether each group that has begun keeps a majority of its folders without this one. */
   canSpare(spared: NodeId): boolean {
     this.observe();
-    return [...this.groups].every(([group, { voters, holders }]) => {
+    return [...this.groups.values()].every(({ name, drop, founders, voters, holders }) => {
       const holds = (id: NodeId): boolean =>
         id !== spared && this.ids.includes(id) && holders.get(id) === this.all.get(id)!.life;
-      return group.endsWith("synod") || 2 * voters.filter(holds).length > voters.length;
+      return (
+        name.startsWith("synod") ||
+        !founders ||
+        drop === "done" ||
+        2 * voters.filter(holds).length > voters.length
+      );
     });
   }
 
   /** Writes to a group, and checks that the result follows all earlier ones. Returns whether there was one. */
   async write(id: NodeId, group: string, counter: Counter): Promise<boolean> {
     const { world } = this.stage;
-    const [index, before] = [this.#history.length, this.groups.get(group)?.count ?? 0];
+    const known = world.node(id)?.members.get(counter);
+    if (known === undefined) return false;
+    const [index, before] = [this.#history.length, known.count];
+    known.writes++;
     const begun = { process: String(index), input: { op: group }, invokedAt: world.now };
     this.#history.push({ ...begun, outcome: "unknown" });
     const count = await counter.propose(null, { timeoutMs: 3_000 }).catch(() => undefined);
@@ -267,7 +352,8 @@ export class Machines {
     this.#history[index] = { ...begun, completedAt: world.now, outcome: "ok" };
     if (count <= before)
       this.stage.violate("lost write", `${group} counts ${count} on ${id}, after ${before}`);
-    const known = this.groups.get(group)!;
+    if (count > known.writes)
+      this.stage.violate("dropped data", `${group} counts ${count} on ${id}, after ${known.writes} writes`);
     known.count = Math.max(known.count, count);
     return true;
   }

@@ -1,9 +1,10 @@
 // The fault model. The operator ships and rolls back releases at any time, also while the members change. It changes one member at
 // a time, once the others are ready, and never gives up a majority of the folders of a group that has begun.
 // It empties, restores and adopts folders, and mostly keeps `founds: true`. It moves several nodes at once, and ships releases whose new part throws.
+// After a rollback, it replaces folders and drops groups, whose names the next release uses again.
 import type { NodeId, Random } from "@coterie/host";
 import { pick, type Stage, simulatedAddress } from "@coterie/simulation";
-import { type Fault, founders, lastRelease, type Machines, type StackNode } from "./machines.ts";
+import { type Fault, founders, lastRelease, type Machines, namesAfter, type StackNode } from "./machines.ts";
 
 export class Operator {
   /** The release that new processes get. */
@@ -118,6 +119,47 @@ export class Operator {
     return this.roll(random);
   }
 
+  /** Lets a release with a new group run on all nodes for a while, and then rolls it back on all but `except`. */
+  async #tryRelease(except?: NodeId): Promise<void> {
+    const { ids, stage } = this.#machines;
+    [this.release, this.fault] = [Math.max(1, this.release), undefined];
+    for (const id of this.outdated) this.deploy(id);
+    await this.becomeReady(ids, 3_000);
+    await this.rest(1_500);
+    this.release--;
+    stage.count("rollback");
+    for (const id of ids) if (id !== except) this.deploy(id);
+  }
+
+  async replaceAfterRollback(random: Random): Promise<void> {
+    await this.#tryRelease();
+    await this[pick(random, ["replace", "replace", "restore", "add", "remove"] as const)](random);
+    await this.rest(1_500);
+  }
+
+  /** Drops the groups that the release lacks, often while one node is down with the release that has them. */
+  async drop(random: Random): Promise<void> {
+    const { ids, stage, groups } = this.#machines;
+    const down = random.float() < 0.6 ? pick(random, ids) : undefined;
+    if (this.release > 0 || groups.size <= 2) await this.#tryRelease(down);
+    this.#machines.paused = down;
+    if (down) stage.world.crash(down, "power");
+    const others = ids.filter((id) => id !== down);
+    await this.rest(1_000);
+    for (const name of namesAfter(this.release)) {
+      const known = [...groups.values()].filter((one) => one.name === name);
+      if (known.length === 0) continue;
+      for (const one of known) one.drop ??= "tried";
+      if (await this.ask(pick(random, others), ({ stack }) => stack.drop(name))) break;
+      for (const one of known) one.drop = "done";
+      stage.count("drop");
+    }
+    this.#machines.paused = undefined;
+    if (down === undefined) return;
+    stage.world.crash(down, "process");
+    stage.world.start(down);
+  }
+
   async #mayChange(except?: NodeId): Promise<boolean> {
     const others = this.#machines.ids.filter((id) => id !== except);
     return this.leaving === undefined && (await this.becomeReady(others, 4_000));
@@ -195,6 +237,8 @@ export class Operator {
       world.restore(id, disk);
       world.adopt(id);
       Object.assign(all.get(id)!, { folder, life: {} });
+      // A group is adopted once it runs again.
+      this.#machines.owed.set(all.get(id)!.life, []);
     }
     for (const id of ids) this.deploy(id, "adopt");
   }
@@ -233,7 +277,14 @@ export class Operator {
       random,
       ids.filter((one) => one !== id),
     );
-    const why = await this.ask(on, async ({ stack }) => stack.remove(id, { timeoutMs: 5_000 }));
+    const { written, stage } = this.#machines;
+    const why = await this.ask(on, async ({ stack, members }) => {
+      const isRepeated = stack.roster.stateOf(id) === "removed";
+      await stack.remove(id, { timeoutMs: 5_000 });
+      const missed = written.find((known) => !known.drop && ![...members.values()].includes(known));
+      if (missed && !isRepeated)
+        stage.violate("missed removal", `${on} has removed ${id} without ${missed.name}`);
+    });
     if (why === undefined) [all.get(id)!.isRemoved, this.leaving] = [true, undefined];
     return why;
   }

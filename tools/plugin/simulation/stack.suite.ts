@@ -9,6 +9,8 @@ const mix = [
   "roll",
   "roll",
   "rollBack",
+  "replaceAfterRollback",
+  "drop",
   "add",
   "remove",
   "replace",

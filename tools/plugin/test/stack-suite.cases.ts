@@ -7,10 +7,13 @@ test("a stack survives changes of its members, addresses and releases under faul
   t.true(report.ok, report.story);
 });
 
-test("the stack's suite reaches restores, adoptions, nodes that move together, and a faulty part before and after the start [slow]", async (t) => {
+test("the stack's suite reaches restores, adoptions, nodes that move together, drops, and a faulty part before and after the start [slow]", async (t) => {
   const missing = new Set([
     "restore",
     "adopt",
+    "drop",
+    "name is used again",
+    "waits for an absent group",
     "move together",
     "part fails the start",
     "part fails in a running cluster",

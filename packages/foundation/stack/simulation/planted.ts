@@ -42,6 +42,20 @@ export const planted: readonly PlantedBug[] = [
     "false",
   ),
   bug(
+    "joins-without-a-group",
+    "lets a new folder join while its release lacks a group",
+    "membership.ts",
+    "if (isNew) checkHasAllGroups(pieces, voted);",
+    "",
+  ),
+  bug(
+    "drop-keeps-data",
+    "opens the data of a dropped group when its name is used again",
+    "groups/old-data.ts",
+    "!this.#founding.standingOf(name).hasOldData",
+    "true",
+  ),
+  bug(
     "removal-is-not-final",
     "lets a removed node join again",
     "roster/copy.ts",

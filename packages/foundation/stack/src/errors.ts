@@ -45,3 +45,7 @@ export class MembershipError extends Error {
 
   static readonly shared?: unknown = /* @__PURE__ */ shareClass(MembershipError, "stack.MembershipError");
 }
+
+/** What to do about a group that has begun, but that some nodes do not run. */
+export const wayOut = (group: string): string =>
+  `Run the release with that group on all nodes, without waiting for a new folder to be ready. Or run it on none, and delete its data with stack.drop("${group}").`;

@@ -1,7 +1,7 @@
 // Joining and removal. Both can be repeated after any failure.
 import { type NodeId, sleep, type Wait } from "@coterie/host";
 import { errorText } from "@coterie/node-kit";
-import { MembershipError, NotBegunError } from "./errors.ts";
+import { MembershipError, NotBegunError, wayOut } from "./errors.ts";
 import type { Hook, OpeningPart } from "./parts.ts";
 import type { Pieces } from "./pieces.ts";
 import { isClaiming } from "./roster/claim.ts";
@@ -59,8 +59,11 @@ async function joinOnce(pieces: Pieces, wait: Wait): Promise<void> {
   roster.checkStays(id);
   const sources = await sourcesAmong(pieces, copies, wait);
   await parts.settled(wait);
-  if (!roster.hasData) checkNothingHasBegun(pieces, sources.isInformed);
-  await groups.join(sources.ids, wait);
+  const { isNew } = roster;
+  if (isNew && !sources.isInformed)
+    throw new MembershipError("No node with the data tells which groups have begun.");
+  const voted = await groups.join(sources.ids, wait);
+  if (isNew) checkHasAllGroups(pieces, voted);
   // A part that waits for a group catches up once it opens. Only an empty folder cannot put off the rest of that part's data.
   for (const part of parts.running)
     if (!part.opened && !roster.hasData) await catchUp(pieces, part, sources, wait);
@@ -73,10 +76,6 @@ async function joinOnce(pieces: Pieces, wait: Wait): Promise<void> {
     done.add(part);
   }
   parts.joinLimit = wait.timeoutMs === undefined ? {} : { timeoutMs: wait.timeoutMs };
-  if (!roster.hasData) {
-    await checkNoOldGroupHasFailed(pieces, sources.ids);
-    warnOfAbsentGroups(pieces, `${id} does not get its data`);
-  }
   await roster.setHasData();
   await roster.advance(id, "member");
   await roster.confirm(wait);
@@ -164,43 +163,43 @@ export function catchUpLate(pieces: Pieces, part: OpeningPart): Promise<void> {
   });
 }
 
-/** A group that has begun without this folder may need its vote before the operator replaces the next one. */
-async function checkNoOldGroupHasFailed(
-  { link, founding, census, parts }: Pieces,
-  sources: readonly NodeId[],
-): Promise<void> {
-  const part = parts.all.find(({ failed }) => failed !== undefined);
-  if (part === undefined) return;
-  // The part may have failed before it has asked for all its groups.
-  for (const [group] of founding.lists("chosen"))
-    if (
-      !parts.groups.includes(group) &&
-      sources.some((peer) => census.runsGroup(peer, group)) &&
-      (await founding.foundersOf(group))?.isFounder === false
-    )
-      throw new MembershipError(
-        `${link.host.id} cannot get the data of group "${group}", because part "${part.name}" has failed: ${errorText(part.failed?.error)}`,
-        { cause: part.failed?.error },
-      );
+/** Why this node does not run a group. */
+function whyAbsent({ parts }: Pieces, group: string): [reason: string, ErrorOptions] {
+  // A part may have failed before it has asked for all its groups.
+  const failed = parts.all.filter((part) => part.failed !== undefined);
+  const part = failed.find(({ names }) => names.includes(group)) ?? failed[0];
+  if (part === undefined) return ["this node does not run it", {}];
+  const cause = part.failed!.error;
+  return [`part "${part.name}" has failed (${errorText(cause)})`, { cause }];
 }
 
-/** After a rollback or the failure of its part, a group misses the changes of members. */
-function warnOfAbsentGroups({ link, founding, parts }: Pieces, consequence: string): void {
-  const { groups, all } = parts;
-  for (const [group] of founding.lists("chosen"))
-    if (!groups.includes(group))
-      link.host.warn(
-        `${all.some(({ names }) => names.includes(group)) ? "A part has failed with" : "This release lacks"} group "${group}", so ${consequence}. Run the release with that group on all nodes before you change another member, or the group may lose its majority.`,
-      );
+/** Once a new folder has joined, the operator replaces the next one. Each group must be able to spare that one. */
+function checkHasAllGroups(pieces: Pieces, voted: readonly string[]): void {
+  const { link, roster, founding, census, parts } = pieces;
+  for (const [group, list] of census.mayHaveBegun()) {
+    if (voted.includes(group) || parts.hasFounders(group)) continue;
+    // The group has begun during this join, and has this folder's vote from the start.
+    if (!roster.isCopy && founding.isListed(group, list)) continue;
+    if (parts.groups.includes(group))
+      throw new NotBegunError(group, parts.awaited.includes(group) ? census.missingFor(group) : []);
+    const [reason, options] = whyAbsent(pieces, group);
+    throw new MembershipError(
+      `${link.host.id} has a new folder, and needs the data of group "${group}", but ${reason}. ${wayOut(group)}`,
+      options,
+    );
+  }
 }
 
-/** An empty folder may go on without a group only if a node with data has said that the group has not begun. */
-function checkNothingHasBegun({ parts, census }: Pieces, isInformed: boolean): void {
-  const { awaited } = parts;
-  if (awaited.length > 0 && !isInformed)
-    throw new MembershipError(`No node with the data tells whether group "${awaited[0]}" has begun.`);
-  for (const [group] of census.undecided())
-    if (awaited.includes(group)) throw new NotBegunError(group, census.missingFor(group));
+/** A group that misses a removal counts the removed node in its majority. */
+function checkRunsAllGroups(pieces: Pieces, leaving: NodeId): void {
+  const { roster, founding, parts } = pieces;
+  const [group] = founding.lists("chosen").find(([name]) => !parts.groups.includes(name)) ?? [];
+  if (group === undefined || roster.stateOf(leaving) === "removed") return;
+  const [reason, options] = whyAbsent(pieces, group);
+  throw new MembershipError(
+    `${leaving} must leave group "${group}" too, but ${reason}. ${wayOut(group)} Then repeat the removal.`,
+    options,
+  );
 }
 
 export async function remove(pieces: Pieces, id: NodeId, wait: Wait): Promise<void> {
@@ -214,13 +213,13 @@ export async function remove(pieces: Pieces, id: NodeId, wait: Wait): Promise<vo
     throw new MembershipError(
       `The cluster has no such node. Its members are ${roster.members().join(", ")}.`,
     );
-  await checkFoundersRemain(pieces, id, [...copies.keys()], wait);
+  await checkMayLeave(pieces, id, [...copies.keys()], wait);
   // A removal cannot be cancelled, and the groups need their present majority for it.
   if (groups.all.length > 0 && roster.stateOf(id) === "member") await roster.confirm(wait);
   // The node takes no more work, but keeps running, because the groups may need its vote.
   await roster.advance(id, "leaving");
   copies = await roster.confirm(wait);
-  await checkFoundersRemain(pieces, id, [...copies.keys()], wait);
+  await checkMayLeave(pieces, id, [...copies.keys()], wait);
   for (const { name, onRemove } of parts.running)
     if (copies.has(id) && census.runsPart(id, name) !== false)
       for (const fetch of onRemove) await fetch(id, wait);
@@ -229,26 +228,27 @@ export async function remove(pieces: Pieces, id: NodeId, wait: Wait): Promise<vo
   do {
     handled = new Set(groups.names);
     await groups.remove(id, wait);
-    await checkFoundersRemain(pieces, id, [], wait);
+    await checkMayLeave(pieces, id, [], wait);
   } while (groups.names.some((name) => !handled.has(name)));
-  warnOfAbsentGroups(pieces, `${id} stays its voter`);
   await roster.advance(id, "removed");
   await roster.confirm(wait);
   if (copies.has(id)) roster.exchange(id).catch(() => {});
 }
 
-/** A list that may have been chosen never changes, and its group may need all of its nodes to begin. */
-async function checkFoundersRemain(
-  { census, parts }: Pieces,
+/** Throws unless all groups can do without a node. A list that may be chosen never changes, and its group may need all of its nodes to begin. */
+async function checkMayLeave(
+  pieces: Pieces,
   leaving: NodeId,
   peers: readonly NodeId[],
   wait: Wait,
 ): Promise<void> {
+  const { census, parts } = pieces;
   await census.ask(peers, wait.signal);
   await parts.settled(wait);
+  checkRunsAllGroups(pieces, leaving);
   for (const [group, list] of census.undecided())
     if (list.some(({ id }) => id === leaving))
       throw new MembershipError(
-        `Group "${group}" needs ${leaving} to begin. Run the release with that group on all nodes, if need be with an empty folder, and then repeat the removal.`,
+        `Group "${group}" needs ${leaving} to begin. Run the release with that group on all nodes, if need be with an empty folder, or drop the group. Then repeat the removal.`,
       );
 }

@@ -4,7 +4,7 @@ import type { Facts, Proposal, Standing } from "./groups/records.ts";
 import type { Copy } from "./roster/copy.ts";
 
 /** What a folder knows of the groups that have begun. */
-export interface Begun extends Pick<Facts, "founders" | "chosen"> {
+export interface Begun extends Pick<Facts, "founders" | "drops" | "chosen"> {
   /** Whether the folder has data, and knows the outcome of each list that it has accepted. */
   readonly isComplete: boolean;
 }
@@ -15,6 +15,7 @@ export interface Methods {
   /** Makes the caller a voter of these groups. */
   readonly admit: Method<readonly string[], void>;
   readonly remove: Method<string, void>;
+  readonly drop: Method<string, void>;
   /** Returns whether the peer has the same digest of its roster and facts. */
   readonly compare: Method<number, boolean>;
   readonly facts: Method<Facts, Facts>;
@@ -33,6 +34,7 @@ export function methodsOf(app: string): Methods {
     roster: method("Roster"),
     admit: method("Admit"),
     remove: method("Remove"),
+    drop: method("Drop"),
     compare: method("Compare"),
     facts: method("Facts"),
     found: method("Found"),

@@ -2,6 +2,7 @@ import { type NodeId, OptionError, type Wait } from "@coterie/host";
 import { errorText, fieldsOfError, within } from "@coterie/node-kit";
 import { MembershipError } from "./errors.ts";
 import type { Founders, Founding } from "./groups/founding.ts";
+import type { OldData } from "./groups/old-data.ts";
 import type { Group } from "./groups/open-groups.ts";
 import type { Link } from "./link.ts";
 import type { Roster, StoredRoster } from "./roster/roster.ts";
@@ -18,8 +19,8 @@ export interface Part {
   readonly peers: () => NodeId[];
   /**
    * Opens a group whose voters follow the roster, and closes it with the stack. `open` must pass `voters` to the protocol. In a
-   * running cluster, a new group waits here until all nodes run it. Await it in the part's function: a later group is not kept in
-   * step with the roster. Throws `OptionError` if the stack has this name already, and the reason of `signal`.
+   * running cluster, a new group waits here until all nodes run it. Throws `OptionError` if the stack has this name already or the
+   * part's function has returned, and the reason of `signal`.
    */
   group<Opened extends Group>(
     name: string,
@@ -40,6 +41,7 @@ export interface PartsContext {
   readonly link: Link;
   readonly roster: StoredRoster;
   readonly founding: Founding;
+  readonly oldData: OldData;
   readonly runsPart: (peer: NodeId, part: string) => boolean | undefined;
   readonly opened: (name: string, group: Group) => void;
   /** Runs the `onJoin` of a part that has opened too late for `join`. Rejects only when the node stops. */
@@ -55,7 +57,9 @@ export type Hook = Parameters<Part["onJoin"]>[0];
 /** One part, from the call of its function to its disposal. */
 export interface OpeningPart {
   readonly name: string;
-  /** Set once the function has returned. */
+  /** Set once the function has returned. It can then open no more groups. */
+  hasReturned?: boolean;
+  /** Set once its groups are open too. */
   opened?: { readonly value: unknown };
   /** Set if the function has thrown while the stack was not closing. */
   failed?: { readonly error: unknown };
@@ -108,6 +112,8 @@ export class Parts implements AsyncDisposable {
   hookLimits: Map<Hook, Wait> | undefined;
   readonly #waiters: Set<() => void> = new Set();
   readonly #claimed: Set<string> = new Set();
+  /** The names for which `founders` has resolved. */
+  readonly #withFounders: Set<string> = new Set();
   /** Set once `start` has resolved. */
   hasStarted = false;
   readonly #context: PartsContext;
@@ -125,6 +131,11 @@ export class Parts implements AsyncDisposable {
   /** The groups that the running parts have asked for. */
   get groups(): string[] {
     return this.running.flatMap(({ names }) => names);
+  }
+
+  /** Whether a running part has got this name's founders. The part fetches that protocol's data itself. */
+  hasFounders(name: string): boolean {
+    return this.#withFounders.has(name) && this.groups.includes(name);
   }
 
   /** Called when a list was chosen, when the roster or a part changes, and when the stack closes. */
@@ -170,8 +181,15 @@ export class Parts implements AsyncDisposable {
 
   async #open(part: OpeningPart, open: (part: Part) => unknown): Promise<void> {
     try {
-      part.opened = { value: await open(this.#viewOf(part)) };
-      for (const name of part.calls.keys()) this.#warnOfLate(part, name);
+      const value = await open(this.#viewOf(part));
+      part.hasReturned = true;
+      // The function may not have awaited its groups.
+      if (part.calls.size > 0)
+        await Promise.all(part.calls.values()).catch(async (error: unknown) => {
+          await dispose(value);
+          throw error;
+        });
+      part.opened = { value };
       if (this.joinLimit && part.onJoin.length > 0) this.#catchUp(part).catch(() => {});
     } catch (error) {
       if (!this.#context.link.closed.aborted) await this.#fail(part, error);
@@ -185,15 +203,6 @@ export class Parts implements AsyncDisposable {
     await this.#context.catchUp(part);
     part.isBehind = false;
     this.wake();
-  }
-
-  #warnOfLate(part: OpeningPart, group: string): void {
-    const { host, closed } = this.#context.link;
-    if (closed.aborted) return;
-    host.warn(
-      `Group "${group}" is not kept in step with the roster, because it opens after the function of part "${part.name}" has returned. A node can be ready before it votes there, so a change of members may cost the group its majority. Await the group in that function.`,
-      { group, part: part.name },
-    );
   }
 
   /** The function may have closed some of its groups already, so none of them can stay in use. */
@@ -245,7 +254,7 @@ export class Parts implements AsyncDisposable {
   }
 
   #viewOf(part: OpeningPart): Part {
-    const { roster, founding, runsPart, opened } = this.#context;
+    const { roster, founding, oldData, runsPart, opened } = this.#context;
     const { signal } = part.stopping;
     return {
       roster,
@@ -255,12 +264,20 @@ export class Parts implements AsyncDisposable {
         this.#call(part, name, async () => {
           if (await founding.isInherited(name)) await founding.inherit(name);
           await founding.noteFirstStart(name);
-          return this.#foundersOf(part, name);
+          const founders = await this.#foundersOf(part, name);
+          await oldData.beforeUse(name);
+          this.#withFounders.add(name);
+          return founders;
         }),
       group: (name, open) =>
         this.#call(part, name, async () => {
+          const destroyOld = () => open([]).then((old) => old.destroy?.() ?? dispose(old));
+          await oldData.beforeUse(name, destroyOld);
           const isInherited = await founding.isInherited(name);
-          let group = await open(isInherited ? [] : await this.#votersOf(part, name));
+          const voters = isInherited ? [] : await this.#votersOf(part, name);
+          // A drop may have arrived during that wait.
+          await oldData.beforeUse(name, destroyOld);
+          let group = await open(voters);
           if (this.#hasWrongVoters(name, group)) group = await group.destroy!().then(() => open([]));
           if (isInherited) await this.#inherit(name, group);
           if (part.groups === undefined) {
@@ -280,12 +297,23 @@ export class Parts implements AsyncDisposable {
   #call<Result>(part: OpeningPart, name: string, work: () => Promise<Result>): Promise<Result> {
     const { signal } = part.stopping;
     if (signal.aborted) return Promise.reject(signal.reason);
+    if (part.hasReturned)
+      return Promise.reject(
+        new OptionError(
+          `Group "${name}" cannot open after the function of part "${part.name}" has returned, because a new node would be ready without it. Open the group in that function.`,
+        ),
+      );
     if (this.#claimed.has(name))
       return Promise.reject(new OptionError(`The stack has a group "${name}" already. Use another name.`));
     this.#claimed.add(name);
     part.names.push(name);
-    if (part.opened !== undefined) this.#warnOfLate(part, name);
-    const call = work().finally(() => part.calls.delete(name));
+    const call = work()
+      .catch((error: unknown) => {
+        // The function may catch the error, and go on without the group.
+        if (!signal.aborted) part.names.splice(part.names.indexOf(name), 1);
+        throw error;
+      })
+      .finally(() => part.calls.delete(name));
     part.calls.set(name, call);
     return call;
   }

@@ -1,5 +1,6 @@
 import type { Census } from "./groups/census.ts";
 import type { Founding } from "./groups/founding.ts";
+import type { OldData } from "./groups/old-data.ts";
 import type { OpenGroups } from "./groups/open-groups.ts";
 import type { Link } from "./link.ts";
 import type { Parts } from "./parts.ts";
@@ -12,5 +13,6 @@ export interface Pieces {
   readonly founding: Founding;
   readonly census: Census;
   readonly groups: OpenGroups;
+  readonly oldData: OldData;
   readonly parts: Parts;
 }

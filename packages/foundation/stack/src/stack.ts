@@ -1,8 +1,10 @@
 import { type Closable, type Host, type NodeId, OptionError, StoppedError, type Wait } from "@coterie/host";
 import { closable, refuseUnknown, requireHost } from "@coterie/node-kit";
+import { drop } from "./drop.ts";
 import { MembershipError, NotBegunError } from "./errors.ts";
 import { Census } from "./groups/census.ts";
 import { Founding } from "./groups/founding.ts";
+import { OldData } from "./groups/old-data.ts";
 import { type Groups, OpenGroups } from "./groups/open-groups.ts";
 import type { Link } from "./link.ts";
 import { catchUpLate, checkNotRemoved, join, remove } from "./membership.ts";
@@ -36,12 +38,17 @@ export interface Stack<Parts> extends AsyncDisposable, Closable {
   join(wait?: Wait): Promise<void>;
   /** Removes another node for good, whether it runs or not. You can repeat it, also on another member. Throws like `join`. */
   remove(id: NodeId, wait?: Wait): Promise<void>;
+  /**
+   * Deletes a group or synod for good, on all nodes. No node that answers may still run it. The other nodes delete their data when
+   * they return. A later release can use the name for a new group. You can repeat it. Throws `MembershipError`.
+   */
+  drop(name: string, wait?: Wait): Promise<void>;
   /** Throws unless this node has joined, stays, is healthy, and `groups.checkReady` passes. */
   checkReady(wait?: Wait): Promise<void>;
 }
 
 /**
- * Opens the parts of one node. Only an empty folder waits: with `founds`, for at most three seconds, and otherwise for one peer. Disposing
+ * Opens the parts of one node. An empty folder waits: with `founds`, for at most three seconds, and otherwise for one peer. Disposing
  * of the stack closes the parts. Throws `OptionError`, `MembershipError`, the disk's errors, the errors of the parts, or the signal's reason.
  */
 export async function createStack<Parts>(host: Host, options: StackOptions<Parts>): Promise<Stack<Parts>> {
@@ -58,6 +65,7 @@ export async function createStack<Parts>(host: Host, options: StackOptions<Parts
       await pieces?.parts[Symbol.asyncDispose]();
     } finally {
       for (const method of served) method[Symbol.dispose]();
+      await pieces?.oldData.ended;
     }
   };
   try {
@@ -67,8 +75,9 @@ export async function createStack<Parts>(host: Host, options: StackOptions<Parts
     served.push(roster.serve(), ...serve(pieces, upkeep, opened.promise));
     const signal = AbortSignal.any([closing.signal, options.signal ?? closing.signal]);
     await roster.meet(signal);
-    // Otherwise, an empty folder would take each old group for a new one.
-    if (!roster.hasData && !roster.isClaiming) await pieces.census.fetchLists(signal);
+    // Otherwise, an empty folder would take each old group for a new one, and any other might open a dropped group.
+    if (!roster.isFounding) await pieces.census.fetchLists(signal);
+    for (const [group] of pieces.founding.drops) await pieces.oldData.delete(group);
     await pieces.parts.start(options.parts as StackOptions["parts"]);
     opened.resolve();
     upkeep.run().catch(() => {});
@@ -79,15 +88,28 @@ export async function createStack<Parts>(host: Host, options: StackOptions<Parts
   }
 }
 
-type Assembled = Pieces & { readonly upkeep: Upkeep; readonly opened: PromiseWithResolvers<void> };
+type Assembled = Pieces & {
+  readonly upkeep: Upkeep;
+  readonly opened: PromiseWithResolvers<void>;
+};
 
 async function assemble(link: Link, roster: StoredRoster): Promise<Assembled> {
   const opened = Promise.withResolvers<void>();
   const announce = (): void => void opened.promise.then(upkeep.announce);
-  const founding = await Founding.open(link, roster, () => {
-    parts.wake();
-    announce();
+  const founding = await Founding.open(link, roster, {
+    chosen() {
+      parts.wake();
+      announce();
+    },
+    dropped(group, mayBeOpen, stored) {
+      // A part cannot be given another group in the place of an open one.
+      const isOpen = mayBeOpen && parts.groups.includes(group);
+      const text = `${link.host.id} has opened group "${group}", but has now learned that it was dropped. Restart this node. If its release still has that group, a new one begins once all nodes run it.`;
+      const react = () => (isOpen ? link.host.fail(new MembershipError(text)) : oldData.delete(group));
+      stored.then(react, () => {});
+    },
   });
+  const oldData: OldData = new OldData(link, founding);
   const census: Census = new Census(link, roster, founding, () => ({
     parts: parts.running.map(({ name }) => name),
     groups: parts.groups,
@@ -97,6 +119,7 @@ async function assemble(link: Link, roster: StoredRoster): Promise<Assembled> {
     link,
     roster,
     founding,
+    oldData,
     runsPart: (peer, part) => census.runsPart(peer, part),
     opened(name, group) {
       groups.add(name, group);
@@ -104,7 +127,7 @@ async function assemble(link: Link, roster: StoredRoster): Promise<Assembled> {
     },
     catchUp: (part) => catchUpLate(pieces, part),
     failed(names) {
-      groups.drop(names);
+      groups.forget(names);
       announce();
     },
     waits(group) {
@@ -118,7 +141,7 @@ async function assemble(link: Link, roster: StoredRoster): Promise<Assembled> {
     },
   });
   roster.onChange(() => parts.wake());
-  const pieces: Pieces = { link, roster, founding, census, groups, parts };
+  const pieces: Pieces = { link, roster, founding, census, groups, oldData, parts };
   const upkeep: Upkeep = new Upkeep(pieces);
   return { ...pieces, upkeep, opened };
 }
@@ -131,9 +154,9 @@ function serve(pieces: Pieces, upkeep: Upkeep, opened: Promise<void>): Disposabl
     // Stored lists do not depend on the parts, so an empty folder need not wait for a slow start.
     rpc.serve(methods.begun, async (): Promise<Begun> => {
       if (roster.isFounding) await opened;
-      const { founders, chosen, accepted } = census.facts;
+      const { founders, drops, chosen, accepted } = census.facts;
       const isComplete = roster.hasData && accepted.length === 0;
-      return { founders, chosen, isComplete };
+      return { founders, drops, chosen, isComplete };
     }),
     rpc.serve(methods.compare, (digest, { from }) => opened.then(() => digest === upkeep.digestFor(from))),
     rpc.serve(methods.facts, async (facts, { from }) => {
@@ -158,6 +181,7 @@ function serve(pieces: Pieces, upkeep: Upkeep, opened: Promise<void>): Disposabl
       { once: true },
     ),
     rpc.serve(methods.remove, (id, { signal }) => opened.then(() => remove(pieces, id, { signal }))),
+    rpc.serve(methods.drop, (name, { signal }) => opened.then(() => drop(pieces, name, { signal }))),
   ];
 }
 
@@ -214,9 +238,15 @@ function viewOf<Parts>(pieces: Pieces): Omit<Stack<Parts>, "close" | typeof Symb
       closed.throwIfAborted();
       await remove(pieces, id, wait);
     },
+    async drop(name, wait = {}) {
+      refuseUnknown("drop", wait, waitNames);
+      closed.throwIfAborted();
+      await drop(pieces, name, wait);
+    },
     async checkReady(wait) {
       refuseUnknown("checkReady", wait, waitNames);
       closed.throwIfAborted();
+      host.failed.throwIfAborted();
       roster.checkStays(host.id);
       if (!hasJoined) throw new MembershipError(`${host.id} has not joined yet.`);
       await groups.checkReady(wait);

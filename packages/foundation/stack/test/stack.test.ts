@@ -87,12 +87,21 @@ test("a founder that meets a refused peer founds nothing until that has ended", 
   await t.throwsAsync(join({ timeout: 1 }), { instanceOf: OptionError });
 });
 
-test("a node warns if it joins while a group is rolled back", async (t) => {
+test("a node joins or leaves only once a rolled-back synod is dropped", async (t) => {
   const { world, upgraded, joining, restart } = await cluster();
   for (const id of founders) await restart(upgraded.add(id) && id);
   upgraded.clear();
-  await restart(joining.add("n4") && "n4");
-  t.regex(world.warnings.map(({ text }) => text).join(), /lacks group "second", so n4 does not get its data/);
+  const message = /group "second".*stack\.drop\("second"\)/;
+  await t.throwsAsync(restart(joining.add("n4") && "n4"), { message });
+  const call = (method, subject) => world.call("n1", (stack) => stack[method](subject));
+  await t.throwsAsync(call("drop", "second"), { message: /while it runs on n1, n2, n3\./ });
+  for (const id of founders) await restart(id);
+  await t.throwsAsync(call("remove", "n3"), { message });
+  t.is(world.node("n1").roster.stateOf("n3"), "member");
+  await t.throwsAsync(call("drop", "secnod"), { message: /No group "secnod" has begun.*first, second/ });
+  await call("drop", "second");
+  await restart("n4");
+  await call("remove", "n3");
 });
 
 test("an idle node makes one call every three seconds", async (t) => {
@@ -271,7 +280,7 @@ async function program(first = base, founding = founders) {
 }
 
 test("a part that fails after the start stops alone, with its groups and hooks", async (t) => {
-  const { world, join, roll, warned } = await program();
+  const { world, start, join, roll, warned } = await program();
   const [error, seen] = [new Error("A setting is missing."), {}];
   await roll(({ id }) => ({
     ...base(),
@@ -296,7 +305,11 @@ test("a part that fails after the start stops alone, with its groups and hooks",
   t.deepEqual([seen.n2.group.closings, seen.n2.part.peers()], [0, []]);
   await join("n1");
   await world.call("n1", (stack) => stack.checkReady());
-  await world.call("n1", (stack) => stack.remove("n2"));
+  const remove = () => world.call("n1", (stack) => stack.remove("n2"));
+  await t.throwsAsync(remove(), { message: /must leave group "second" too, but part "second" has failed/ });
+  await start("n2", () => ({ ...base(), second() {} }));
+  await world.call("n1", (stack) => stack.drop("second"));
+  await remove();
   await world.call("n1", (stack) => stack.close());
   t.is(seen.n1.group.closings, 1);
 });
@@ -399,19 +412,28 @@ test("a late onJoin gets the limit of join, and may read its own part", async (t
   t.deepEqual(limits, [120_000, 120_000]);
 });
 
-test("a group that opens after its part's function causes a warning, and closes with the stack", async (t) => {
-  const { world, warned } = await program(() => ({
-    ...base(),
-    late: (part) => part,
-    unawaited: (part) => void withGroup("unawaited")(part),
-  }));
-  const group = await world.call("n1", (stack) => withGroup("late")(stack.parts.late));
-  const counts = ["first", "late", "unawaited"].map((name) =>
-    warned(RegExp(`"${name}" is not kept in step`)),
+test("a group is refused after its part's function has returned, and one that was not awaited holds the part back", async (t) => {
+  const { world, start } = await program(() => ({ ...base(), late: (part) => part }));
+  for (const open of [withGroup("late"), (part) => part.founders("late")])
+    await t.throwsAsync(
+      world.call("n1", (stack) => open(stack.parts.late)),
+      { instanceOf: OptionError, message: /Group "late" cannot open after the function of part "late"/ },
+    );
+  await start("n1", () => ({ ...base(), unawaited: (part) => void withGroup("unawaited")(part) }));
+  t.like(
+    t.throws(() => world.node("n1").parts.unawaited),
+    { group: "unawaited", missing: ["n2", "n3"] },
   );
-  t.deepEqual(counts, [0, 1, 3]);
-  await world.call("n1", (stack) => stack.close());
-  t.is(group.closings, 1);
+});
+
+test("an empty folder does not join without a group whose error its part has caught", async (t) => {
+  const { world, start, join } = await program();
+  world.crash("n1", "kill");
+  world.wipe("n1");
+  await start("n1", () => ({
+    first: (part) => part.group("first", () => Promise.reject(new Error("no"))).catch(() => {}),
+  }));
+  await t.throwsAsync(join("n1"), { message: /needs the data of group "first"/ });
 });
 
 test("a join without a time limit repeats, logs each new reason, and ends with the stack", async (t) => {

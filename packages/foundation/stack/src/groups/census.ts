@@ -8,8 +8,10 @@ import type { Facts, List } from "./records.ts";
 
 type Release = Pick<Facts, "parts" | "groups">;
 
-/** How long an empty folder waits for the lists. Without them, its parts open once a peer has told its facts. */
+/** How long a new folder waits for the lists. Without them, its parts open once a peer has told its facts. */
 const listsMs = 5_000;
+/** Any other folder only looks for a drop that it has missed, and must not delay the restart of a whole cluster. */
+const dropsMs = 400;
 
 /** Knows which parts and groups the other nodes run. Nodes tell each other at each start, and when their digests differ. */
 export class Census {
@@ -31,7 +33,8 @@ export class Census {
 
   get facts(): Facts {
     const [chosen, accepted] = [this.#founding.lists("chosen"), this.#founding.lists("accepted")];
-    return { founders: this.#roster.founders, ...this.#own(), chosen, accepted, voted: this.#founding.voted };
+    const { drops, voted } = this.#founding;
+    return { founders: this.#roster.founders, ...this.#own(), drops, chosen, accepted, voted };
   }
 
   /** Throws unless the node belongs to this cluster. A removed node may claim groups that it has founded by itself. */
@@ -45,7 +48,20 @@ export class Census {
     this.checkSender(from);
     this.#peers.set(from, facts);
     this.#silent.delete(from);
-    await Promise.all(facts.chosen.map(([group, list]) => this.#founding.learn(group, list)));
+    await this.#learn(facts);
+  }
+
+  async #learn({ drops, chosen }: Pick<Facts, "drops" | "chosen">): Promise<void> {
+    const counts = new Map(drops);
+    await Promise.all([
+      ...drops.map(([group, count]) => this.#founding.learnDrops(group, count)),
+      ...chosen.map(([group, list]) => this.#founding.learn(group, list, counts.get(group))),
+    ]);
+  }
+
+  /** False if the facts describe a dropped group of this name. */
+  #isCurrent({ drops }: Pick<Facts, "drops">, group: string): boolean {
+    return (drops.find(([name]) => name === group)?.[1] ?? 0) === this.#founding.dropsOf(group);
   }
 
   /** Exchanges facts with peers. Returns those that have told theirs. */
@@ -66,14 +82,16 @@ export class Census {
     return (await Promise.all(peers.map(askOne))).flat();
   }
 
-  /** For an empty folder, before it opens its parts. Waits for one complete answer, or else until all calls have ended. */
+  /** Called before the parts open. Waits for one complete answer, or else until all calls have ended. */
   async fetchLists(signal: AbortSignal): Promise<void> {
     const { rpc, methods } = this.#link;
+    const timeoutMs = this.#roster.isNew ? listsMs : dropsMs;
     const fetch = async (peer: NodeId): Promise<void> => {
-      const begun = await rpc.call(peer, methods.begun, null, { signal, ...quickCall, timeoutMs: listsMs });
+      const begun = await rpc.call(peer, methods.begun, null, { signal, ...quickCall, timeoutMs });
       this.#roster.checkFounders(peer, begun.founders);
       this.checkSender(peer);
-      await Promise.all(begun.chosen.map(([group, list]) => this.#founding.learn(group, list)));
+      // An old folder without lists must first see which groups it has opened.
+      await this.#learn(this.#roster.hasData ? { ...begun, chosen: [] } : begun);
       if (!begun.isComplete) throw new MembershipError(`${peer} may not know all groups.`);
     };
     await Promise.any(this.#roster.peers().map(fetch)).catch(() => {});
@@ -93,7 +111,7 @@ export class Census {
   /** Whether this folder or a peer has voted in the group. */
   hasBegun(group: string): boolean {
     const all = [this.#founding, ...this.#peers.values()];
-    return all.some(({ voted }) => voted.includes(group));
+    return all.some((facts) => facts.voted.includes(group) && this.#isCurrent(facts, group));
   }
 
   /** The peers that keep a group from beginning. */
@@ -115,14 +133,23 @@ export class Census {
   undecided(): (readonly [group: string, List])[] {
     const all = [this.facts, ...this.#roster.peers().map((peer) => this.#peers.get(peer))];
     return all
-      .flatMap((facts) => facts?.accepted ?? [])
+      .flatMap((facts) => facts?.accepted.filter(([group]) => this.#isCurrent(facts, group)) ?? [])
       .filter(([group]) => !this.#founding.standingOf(group).chosen);
+  }
+
+  /** The lists of all groups that have begun or may have, as far as the nodes have told. */
+  mayHaveBegun(): (readonly [group: string, List])[] {
+    return [...this.#founding.lists("chosen"), ...this.undecided()];
   }
 
   /** What this node and a peer agree on once they have exchanged their facts. */
   summaryFor(pair: readonly NodeId[]): unknown[] {
     const releases = pair.map((id) => (id === this.#link.host.id ? this.#own() : this.#peers.get(id)));
     const chosen = this.#founding.lists("chosen").map(([group]) => group);
-    return [chosen.sort(), releases.map((release) => [release?.parts, release?.groups])];
+    return [
+      chosen.sort(),
+      this.#founding.drops.sort(),
+      releases.map((release) => [release?.parts, release?.groups]),
+    ];
   }
 }

@@ -28,16 +28,24 @@ export function beginsWithCluster(stored: Standing | undefined, start: Start): b
 }
 
 /** The acceptor's rule. Returns its next standing, which is also its answer. A folder's first promise stores `newMark`. */
-export function afterProposal(standing: Standing, { ballot, list }: Proposal, newMark: number): Standing {
+export function afterProposal(
+  standing: Standing,
+  { drops, ballot, list }: Proposal,
+  newMark: number,
+): Standing {
   const { chosen, promised = ballot, mark = newMark } = standing;
-  if (chosen !== undefined || compare(ballot, promised) < 0) return standing;
+  if (chosen !== undefined || drops < (standing.drops ?? 0) || compare(ballot, promised) < 0) return standing;
   return { ...standing, mark, promised: ballot, ...(list && { accepted: { ballot, list } }) };
 }
 
 /** Whether an acceptor's answer agrees to the proposal with this ballot. */
 export function hasAgreed({ chosen, promised }: Standing, ballot: Ballot): boolean {
-  return chosen === undefined && compare(promised!, ballot) === 0;
+  return chosen === undefined && promised !== undefined && compare(promised, ballot) === 0;
 }
+
+/** Whether a folder with this standing may have opened the group. */
+export const mayHaveOpened = ({ chosen, isOfFirstStart }: Standing): boolean =>
+  chosen !== undefined || isOfFirstStart === true;
 
 /** One node's answer to the request for a promise. */
 export interface Promised {

@@ -12,6 +12,7 @@ import {
   isFirst,
   isListed,
   listToPropose,
+  mayHaveOpened,
 } from "./founding-rule.ts";
 import type { List, Proposal, Standing } from "./records.ts";
 
@@ -24,25 +25,36 @@ export interface Founders {
 
 type Stored = readonly (readonly [group: string, Standing])[];
 
+export interface FoundingListeners {
+  readonly chosen: () => void;
+  /** Called at once when this folder learns of a drop. `stored` resolves once that is durable. */
+  readonly dropped: (group: string, mayBeOpen: boolean, stored: Promise<void>) => void;
+}
+
 export class Founding {
   readonly #link: Link;
   readonly #roster: StoredRoster;
   readonly #file: JsonFile<Stored>;
   readonly #standings: Map<string, Standing>;
-  readonly #onChosen: () => void;
+  readonly #listeners: FoundingListeners;
   /** The highest count of any ballot that this process has seen. */
   #count = 0;
 
-  static async open(link: Link, roster: StoredRoster, onChosen: () => void): Promise<Founding> {
-    return new Founding(link, roster, await openJsonFile(link.host, "stack/groups"), onChosen);
+  static async open(link: Link, roster: StoredRoster, listeners: FoundingListeners): Promise<Founding> {
+    return new Founding(link, roster, await openJsonFile(link.host, "stack/groups"), listeners);
   }
 
-  private constructor(link: Link, roster: StoredRoster, file: JsonFile<Stored>, onChosen: () => void) {
+  private constructor(
+    link: Link,
+    roster: StoredRoster,
+    file: JsonFile<Stored>,
+    listeners: FoundingListeners,
+  ) {
     this.#link = link;
     this.#roster = roster;
     this.#file = file;
     this.#standings = new Map(file.found);
-    this.#onChosen = onChosen;
+    this.#listeners = listeners;
   }
 
   standingOf(group: string): Standing {
@@ -57,6 +69,14 @@ export class Founding {
       const list = kind === "chosen" ? chosen : chosen ? undefined : accepted?.list;
       return list === undefined ? [] : [[group, list]];
     });
+  }
+
+  dropsOf(group: string): number {
+    return this.#standings.get(group)?.drops ?? 0;
+  }
+
+  get drops(): [group: string, count: number][] {
+    return [...this.#standings].flatMap(([group, { drops }]) => (drops ? [[group, drops]] : []));
   }
 
   get voted(): string[] {
@@ -91,6 +111,9 @@ export class Founding {
 
   /** Stores that the group has begun with the cluster, and that this folder must not found it again. */
   async inherit(group: string): Promise<void> {
+    // The drop has arrived while the group was opening.
+    if (this.dropsOf(group) > 0)
+      return this.#listeners.dropped(group, true, this.update(group, { hasOldData: true }));
     await this.update(group, { chosen: this.#firstList, hasVoted: true });
   }
 
@@ -103,23 +126,44 @@ export class Founding {
 
   /** Returns the founders once their list is durable here. Undefined if this folder knows no chosen list. */
   async foundersOf(group: string): Promise<Founders | undefined> {
-    const { isFounder: hasFoundedCluster, isClaiming } = this.#roster;
-    const { chosen, mark } = this.standingOf(group);
-    if (chosen === undefined || isClaiming) return undefined;
+    const { chosen } = this.standingOf(group);
+    if (chosen === undefined || this.#roster.isClaiming) return undefined;
+    const isFounder = this.isListed(group, chosen);
     await Promise.all([this.#whenDurable(), this.#roster.whenDurable()]);
-    const isFounder = isListed(chosen, { id: this.#link.host.id, mark, hasFoundedCluster });
     return { ids: chosen.map(({ id }) => id), isFounder };
   }
 
-  /** Stores a list that another node knows to be chosen. */
-  async learn(group: string, list: List): Promise<void> {
-    if (this.standingOf(group).chosen !== undefined) return;
+  /** Whether a list of the group names this very folder. */
+  isListed(group: string, list: List): boolean {
+    const { mark } = this.standingOf(group);
+    return isListed(list, { id: this.#link.host.id, mark, hasFoundedCluster: this.#roster.isFounder });
+  }
+
+  /** Stores a list that another node knows to be chosen after so many drops. */
+  async learn(group: string, list: List, drops = 0): Promise<void> {
+    if (drops !== this.dropsOf(group) || this.standingOf(group).chosen !== undefined) return;
     await this.update(group, { chosen: list });
-    this.#onChosen();
+    this.#listeners.chosen();
+  }
+
+  /** Stores a count of drops, unless this folder has a higher one. The standing changes at once. */
+  learnDrops(group: string, drops: number): Promise<void> {
+    if (drops <= this.dropsOf(group)) return this.#whenDurable();
+    const standing = this.standingOf(group);
+    // An old folder may have opened a group without storing anything here.
+    const isUnknown = this.#roster.hasData && !this.#standings.has(group);
+    this.#standings.set(group, {
+      drops,
+      hasOldData: standing.hasOldData || isUnknown || mayHaveOpened(standing),
+    });
+    const stored = this.#whenDurable();
+    this.#listeners.dropped(group, mayHaveOpened(standing), stored);
+    return stored;
   }
 
   /** The acceptor's side. The answer shows whether it has agreed. */
   async answer(proposal: Proposal): Promise<Standing> {
+    await this.learnDrops(proposal.group, proposal.drops);
     const standing = afterProposal(this.standingOf(proposal.group), proposal, processIdOf(this.#link.host));
     await this.update(proposal.group, standing);
     return standing;
@@ -130,13 +174,14 @@ export class Founding {
     const { host } = this.#link;
     const nodes = [host.id, ...this.#roster.peers()].sort();
     const ballot = { count: ++this.#count, by: `${host.id}.${processIdOf(host)}` };
-    const promises = await this.#ask(nodes, { group, ballot });
+    const drops = this.dropsOf(group);
+    const promises = await this.#ask(nodes, { group, drops, ballot });
     if (promises === undefined) return;
     const list = listToPropose(
       nodes.map((id, at) => ({ id, standing: promises[at]!, stays: this.#roster.stays(id) })),
     );
-    if (list !== undefined && (await this.#ask(nodes, { group, ballot, list })))
-      await this.learn(group, list);
+    if (list !== undefined && (await this.#ask(nodes, { group, drops, ballot, list })))
+      await this.learn(group, list, drops);
   }
 
   /** Returns the answers if all nodes have agreed. Rejects if one does not answer. */
@@ -145,8 +190,9 @@ export class Founding {
     const answers = await Promise.all(
       nodes.map((id) => rpc.call(id, methods.found, proposal, { signal, ...quickCall })),
     );
-    for (const { chosen, promised } of answers) {
-      if (chosen !== undefined) await this.learn(proposal.group, chosen);
+    for (const { drops = 0, chosen, promised } of answers) {
+      await this.learnDrops(proposal.group, drops);
+      if (chosen !== undefined) await this.learn(proposal.group, chosen, drops);
       this.#count = Math.max(this.#count, promised?.count ?? 0);
     }
     return answers.every((answer) => hasAgreed(answer, proposal.ballot)) ? answers : undefined;

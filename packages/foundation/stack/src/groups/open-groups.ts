@@ -1,5 +1,5 @@
 import type { NodeId, Wait } from "@coterie/host";
-import { MembershipError } from "../errors.ts";
+import { MembershipError, wayOut } from "../errors.ts";
 import type { Link } from "../link.ts";
 import type { StoredRoster } from "../roster/roster.ts";
 import type { Census } from "./census.ts";
@@ -24,12 +24,20 @@ export interface Group {
 /** The groups that are open on this node. */
 export interface Groups {
   readonly all: readonly Group[];
-  /** Throws unless this node votes in each group that all nodes run, and has caught up with a leader that has a majority. */
+  /** Throws if a group has stopped. In each group that all nodes run, this node must also vote, and catch up with a leader. */
   checkReady(wait?: Wait): Promise<void>;
 }
 
 /** How long a node may take to catch up with the groups, unless its caller says otherwise. */
 const admitMs = 30_000;
+
+/** Throws if the member has stopped, and waits for no leader. A listener of `failed` would keep the error from stopping the host. */
+async function checkRuns(group: Group): Promise<void> {
+  const signal = AbortSignal.abort();
+  await group.barrier({ signal }).catch((error: unknown) => {
+    if (error !== signal.reason) throw error;
+  });
+}
 
 /** Keeps the voters of each group equal to the roster's nodes. */
 export class OpenGroups implements Groups {
@@ -64,16 +72,16 @@ export class OpenGroups implements Groups {
     this.#open.set(name, group);
   }
 
-  drop(names: readonly string[]): void {
+  forget(names: readonly string[]): void {
     for (const name of names) this.#open.delete(name);
   }
 
   /** A new group does not count until it has begun, and none counts during a rollout or a rollback. */
-  #required(): Group[] {
+  #required(): string[] {
     const counts = (name: string): boolean =>
       (this.#founding.isOfFirstStart(name) || this.#census.hasBegun(name)) &&
       this.#roster.peers().every((peer) => this.#census.runsGroup(peer, name) !== false);
-    return [...this.#open].flatMap(([name, group]) => (counts(name) ? [group] : []));
+    return this.names.filter(counts);
   }
 
   #votes(group: Group): boolean {
@@ -83,35 +91,55 @@ export class OpenGroups implements Groups {
 
   async checkReady(wait: Wait = {}): Promise<void> {
     const required = this.#required();
-    await Promise.all(required.map((group) => group.barrier(wait)));
+    await Promise.all(
+      [...this.#open].map(([name, group]) =>
+        required.includes(name) ? group.barrier(wait) : checkRuns(group),
+      ),
+    );
     for (const [name, group] of this.#open)
-      if (required.includes(group) && !this.#votes(group))
+      if (required.includes(name) && !this.#votes(group))
         throw new MembershipError(`${this.#link.host.id} has no vote yet in group "${name}".`);
   }
 
-  /** Resolves once this node's vote counts, also after a new address. An empty folder first asks `sources` to add it. */
-  async join(sources: readonly NodeId[], wait: Wait): Promise<void> {
-    const isEmpty = !this.#roster.hasData;
-    // A group may begin during these calls. This node has not voted there, and `reconcile` takes care of it.
-    const names = this.names.filter((name) => this.#founding.standingOf(name).chosen !== undefined);
-    if (isEmpty) await this.#askForVotes(names, sources, wait);
-    const groups = isEmpty ? names.flatMap((name) => this.#open.get(name) ?? []) : this.#required();
-    await Promise.all(groups.map((group) => group.addVoter(this.#link.host.id, undefined, wait)));
-    const voted = isEmpty ? names.filter((name) => this.#open.has(name)) : [];
-    await Promise.all(voted.map((name) => this.#founding.update(name, { hasVoted: true })));
+  /**
+   * Resolves once this node's vote counts, also after a new address. An empty folder first asks `sources` to add it. Returns the
+   * groups that it has waited for. Another group may begin during these calls, and `reconcile` takes care of that one.
+   */
+  async join(sources: readonly NodeId[], wait: Wait): Promise<string[]> {
+    const { hasData, isNew } = this.#roster;
+    const begun = this.names.filter((name) => this.#founding.standingOf(name).chosen !== undefined);
+    const names = isNew ? begun : this.#required();
+    const vote = async (name: string): Promise<void> => {
+      if (!hasData) await this.#askForVote(name, sources, wait);
+      await this.#open.get(name)?.addVoter(this.#link.host.id, undefined, wait);
+      if (!hasData && this.#open.has(name)) await this.#founding.update(name, { hasVoted: true });
+    };
+    await Promise.all(names.map((name) => this.#explained(name, vote(name), wait)));
+    return names.filter((name) => this.#open.has(name));
+  }
+
+  /** A group that other nodes have rolled back only times out, which names no way out. */
+  async #explained(name: string, call: Promise<void>, { signal }: Wait): Promise<void> {
+    try {
+      await call;
+    } catch (cause) {
+      const lacking = this.#roster.peers().filter((peer) => this.#census.runsGroup(peer, name) === false);
+      if (lacking.length === 0 || signal?.aborted || this.#link.closed.aborted) throw cause;
+      throw new MembershipError(
+        `Group "${name}" cannot change its voters, and does not run on ${lacking.join(", ")}. ${wayOut(name)}`,
+        { cause },
+      );
+    }
   }
 
   /** Only a member of a group can add a node. */
-  async #askForVotes(names: readonly string[], sources: readonly NodeId[], wait: Wait): Promise<void> {
+  async #askForVote(name: string, sources: readonly NodeId[], wait: Wait): Promise<void> {
     const { host, rpc, methods } = this.#link;
-    const ask = (name: string): Promise<void> => {
-      const able = sources.filter((peer) => this.#census.runsGroup(peer, name));
-      if (able.length === 0) throw new MembershipError(`No node with the data of group "${name}" answers.`);
-      // The chosen node may itself be waiting for its vote, so the next attempt should ask another one.
-      const source = able[host.random.between(0, able.length - 1)]!;
-      return rpc.call(source, methods.admit, [name], { retryMs: 1_000, timeoutMs: admitMs, ...wait });
-    };
-    await Promise.all(names.map(async (name) => ask(name)));
+    const able = sources.filter((peer) => this.#census.runsGroup(peer, name));
+    if (able.length === 0) throw new MembershipError(`No node with the data of group "${name}" answers.`);
+    // The chosen node may itself be waiting for its vote, so the next attempt should ask another one.
+    const source = able[host.random.between(0, able.length - 1)]!;
+    await rpc.call(source, methods.admit, [name], { retryMs: 1_000, timeoutMs: admitMs, ...wait });
   }
 
   /** Serves `admit`. */
@@ -130,7 +158,9 @@ export class OpenGroups implements Groups {
   }
 
   async remove(id: NodeId, wait: Wait): Promise<void> {
-    await Promise.all(this.all.map((group) => group.removeVoter(id, wait)));
+    await Promise.all(
+      [...this.#open].map(([name, group]) => this.#explained(name, group.removeVoter(id, wait), wait)),
+    );
   }
 
   /** Makes up for the changes of members that a group has missed, because it was beginning or because a node did not run it. */
@@ -148,6 +178,6 @@ export class OpenGroups implements Groups {
     // A node that has missed its own removal must stay out.
     const copies = await this.#roster.confirm({ signal });
     this.#roster.checkStays(host.id);
-    await this.#askForVotes(voteless, [...copies.keys()], { signal });
+    await Promise.all(voteless.map((name) => this.#askForVote(name, [...copies.keys()], { signal })));
   }
 }

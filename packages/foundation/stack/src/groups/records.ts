@@ -13,12 +13,18 @@ export interface Ballot {
 /** Without `list`, it asks for a promise. */
 export interface Proposal {
   readonly group: string;
+  /** See `Standing`. Each count has an agreement of its own. */
+  readonly drops: number;
   readonly ballot: Ballot;
   readonly list?: List;
 }
 
 /** What a folder has stored about one group. */
 export interface Standing {
+  /** How often a group of this name was dropped. The other fields describe the group after the last drop. Default: 0. */
+  readonly drops?: number;
+  /** Set while the folder may have data of a dropped group of this name. */
+  readonly hasOldData?: boolean;
   /** Tells this folder from other folders of the same id. It is drawn with the first promise. */
   readonly mark?: number;
   readonly promised?: Ballot;
@@ -36,6 +42,8 @@ export interface Facts {
   readonly founders: readonly NodeId[];
   readonly parts: readonly string[];
   readonly groups: readonly string[];
+  /** The count of each name that was dropped. The lists below belong to these counts. */
+  readonly drops: readonly (readonly [group: string, count: number])[];
   readonly chosen: readonly (readonly [group: string, List])[];
   readonly accepted: readonly (readonly [group: string, List])[];
   /** The groups in which the folder has voted. */

@@ -18,6 +18,8 @@ export interface Copy {
   isFounder: boolean;
   /** Whether this folder has founded the cluster, or has received its data. */
   hasData: boolean;
+  /** The host's `restoredAt` when this folder last joined. Default: 0. */
+  restoredAt?: number;
   /** Set if this folder has founded the cluster, or claims to. Old stored rosters lack it. */
   mark?: number;
   /** The first folder that this one has met under each id, with its mark. */

@@ -147,6 +147,19 @@ export class StoredRoster implements Roster {
     return this.#own.hasData;
   }
 
+  /** Whether this folder is a copy that has not joined yet. The groups trust an adopted folder, and that of a sole member. */
+  get isCopy(): boolean {
+    const { id, restoredAt = 0, isAdopted } = this.#link.host;
+    return (
+      restoredAt !== (this.#own.restoredAt ?? 0) && !isAdopted && this.members().some((one) => one !== id)
+    );
+  }
+
+  /** Whether this folder still needs its vote in each group. */
+  get isNew(): boolean {
+    return !this.hasData || this.isCopy;
+  }
+
   nodes(): RosterNode[] {
     return this.#own.nodes.map((node) => ({ ...node }));
   }
@@ -198,6 +211,8 @@ export class StoredRoster implements Roster {
     // Such a folder does not know which folders have founded the cluster, so it supports no claim.
     if (!this.hasData) delete this.#own.met;
     this.#own.hasData = true;
+    const { restoredAt } = this.#link.host;
+    if (restoredAt || this.#own.restoredAt) this.#own.restoredAt = restoredAt ?? 0;
     return this.#save();
   }
 

@@ -1,3 +1,4 @@
+// What a process that is no member, such as an operator's command, can ask of a stack.
 import type { NodeId, Wait } from "@coterie/host";
 import type { Rpc } from "@coterie/transport";
 import { MembershipError } from "./errors.ts";
@@ -15,20 +16,33 @@ export interface RemoveOptions extends Wait {
  * the errors of a call, or the signal's reason.
  */
 export async function removeNode(rpc: Rpc, id: NodeId, options: RemoveOptions): Promise<void> {
+  await askMember(rpc, "remove", id, { ...options, peers: options.peers.filter((peer) => peer !== id) });
+}
+
+/** Asks a member to drop a group, from a process that is no member. It waits and throws like `removeNode`. */
+export async function dropGroup(rpc: Rpc, group: string, options: RemoveOptions): Promise<void> {
+  await askMember(rpc, "drop", group, options);
+}
+
+async function askMember(
+  rpc: Rpc,
+  method: "remove" | "drop",
+  subject: string,
+  options: RemoveOptions,
+): Promise<void> {
   const { name, peers, signal, timeoutMs = 60_000 } = options;
   const methods = methodsOf(name);
-  const others = peers.filter((peer) => peer !== id);
   const asMember = async (peer: NodeId): Promise<NodeId> => {
     const { nodes, hasData } = await rpc.call(peer, methods.roster, null, { signal, retryMs: 500 });
     if (hasData && nodes.some((node) => node.id === peer && node.state === "member")) return peer;
     throw new MembershipError(`${peer} is no member.`);
   };
-  const member = await Promise.any(others.map(asMember)).catch((cause: unknown) => {
+  const member = await Promise.any(peers.map(asMember)).catch((cause: unknown) => {
     signal?.throwIfAborted();
     throw new MembershipError(
-      `None of ${others.join(", ")} answers as a member. Check their addresses, the cluster's name and the secret.`,
+      `None of ${peers.join(", ")} answers as a member. Check their addresses, the cluster's name and the secret.`,
       { cause },
     );
   });
-  await rpc.call(member, methods.remove, id, { signal, timeoutMs });
+  await rpc.call(member, methods[method], subject, { signal, timeoutMs });
 }
