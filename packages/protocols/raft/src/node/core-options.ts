@@ -11,7 +11,7 @@ import type { MemberPlacement } from "./leader-placement.ts";
 /** A journal that several groups share, and the function that deletes a member's records from the journal. */
 export interface SharedParts {
   readonly open: typeof openJournal;
-  readonly destroy: () => Promise<void>;
+  readonly destroy: (check: () => void) => Promise<void>;
   readonly placement?: MemberPlacement;
   readonly isOfCluster?: boolean;
 }

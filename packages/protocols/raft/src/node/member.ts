@@ -90,7 +90,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   readonly #contact: MemberContact;
   readonly #firstAnswers: FirstAnswers;
   readonly #removeMetrics: (() => void) | undefined;
-  readonly #destroy: (check: () => void) => Promise<void>;
+  readonly #destroy: () => Promise<void>;
   /** The nodes from before a recovery or from another history that the operator was warned of. */
   readonly #oldNodes: Set<NodeId> = new Set();
   #elections = 0;
