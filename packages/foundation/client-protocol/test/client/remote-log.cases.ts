@@ -28,7 +28,8 @@ function served() {
         read: async () => member.index,
         async openSession() {
           log.beforeOpen();
-          log.sessions.open(next());
+          const at = next();
+          log.sessions.open(at.index, at);
           return { id: log.index };
         },
         async propose(command, { once }) {
