@@ -3,6 +3,7 @@ export { Batcher, type BatcherOptions, type BatchSize, takeFitting } from "./cal
 export { ChangeWaiter } from "./calls/change-waiter.ts";
 export { drawKey, keyedBy, keyOption } from "./calls/idempotency-key.ts";
 export { insist } from "./calls/insist.ts";
+export { rethrowAfter } from "./calls/rethrow-after.ts";
 export { ClockJumps } from "./clock-jumps.ts";
 export {
   type InputIssue,

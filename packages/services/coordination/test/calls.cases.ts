@@ -314,3 +314,14 @@ test("ending a session waits for that session only, and by default for its whole
   );
   t.deepEqual(await until(Promise.all(calls)), ["AbortError", "TimeoutError", "done"]);
 });
+
+test("a write that waits for a cache when its node closes does not deny its effect", async (t) => {
+  const { a, b, until, log, clock } = await laggingNodes();
+  b.files.cache("/a");
+  await clock.pass(0);
+  log.before = (_, member) => member === b.log && never();
+  const write = a.files.write("/a/b", "").catch((error) => error);
+  await clock.pass(100);
+  void a[Symbol.asyncDispose]();
+  t.like(await until(write), { name: "StoppedError", mayCommit: true });
+});

@@ -231,13 +231,6 @@ export function valuesOf(result: Result, queue: string): readonly number[] {
   throw errorOf(result, queue);
 }
 
-/** Throws the error of a step. If earlier steps have changed messages, the error must not say that the call had no effect. */
-export function rethrowAfter(changed: number, error: unknown): never {
-  const isUntrue =
-    changed > 0 && (error as { readonly mayCommit?: boolean } | undefined)?.mayCommit === false;
-  throw isUntrue ? Object.assign(error as Error, { mayCommit: true }) : error;
-}
-
 /** Whether a gateway has refused a client's command. It would refuse the command again. */
 export function isDenial(error: unknown): boolean {
   return (error as Error | undefined)?.name === "AccessDeniedError";

@@ -1,4 +1,5 @@
 import { type Clock, StoppedError, TimeoutError, type Wait, Waiting } from "@coterie/host";
+import { rethrowAfter } from "@coterie/service-blocks/internal";
 import { type Arguments, type Method, type MethodName, methodBytes } from "../amqp/methods.ts";
 import type { Change } from "../core/access/records.ts";
 import { type Operation, operationBytes } from "../core/entries.ts";
@@ -107,7 +108,8 @@ export class InternalClient {
     for (let sum = 0; ; ) {
       // The caller's timeout is for all steps together.
       const left = place.timeoutMs === undefined ? {} : { timeoutMs: Math.max(0, deadline - clock.now()) };
-      const moved = await this.#count(["queue.move", { queue, target }], { ...place, ...left });
+      const step = this.#count(["queue.move", { queue, target }], { ...place, ...left });
+      const moved = await step.catch((error) => rethrowAfter(sum, error));
       sum += moved;
       if (moved < stepMax) return sum;
     }
@@ -115,7 +117,7 @@ export class InternalClient {
 
   #checkOpen({ signal }: Wait): void {
     signal?.throwIfAborted();
-    if (this.#isClosed) throw stopped();
+    if (this.#isClosed) throw stopped(false);
   }
 
   #checkLogin(login: Login, vhost: string): void {
@@ -163,7 +165,7 @@ export class InternalClient {
 
   close(): void {
     this.#isClosed = true;
-    this.#waiting.refuseAll(stopped);
+    this.#waiting.refuseAll(() => stopped(true));
   }
 }
 
@@ -171,8 +173,8 @@ function refused(replyCode: number, text: string): Error {
   return new BrokerRefusedError(text, { reason: reasons[replyCode] ?? "invalid", replyCode });
 }
 
-function stopped(): Error {
-  return new StoppedError("The broker was closed.");
+function stopped(mayCommit: boolean): Error {
+  return new StoppedError("The broker was closed.", { mayCommit });
 }
 
 function timedOut(): Error {

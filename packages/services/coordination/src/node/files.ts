@@ -1,5 +1,6 @@
 import { type Clock, TimeoutError, type Wait } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
+import { rethrowAfter } from "@coterie/service-blocks/internal";
 import type { Changes } from "../core/history.ts";
 import { limits } from "../core/limits.ts";
 import type { Command, File, Result } from "../core/machine.ts";
@@ -146,7 +147,7 @@ export class FileTree implements Files {
       while (!(await longPoll.poll({ type: "settled", paths, revision }, until)))
         if (clock.now() >= until.deadline) throw late();
     } catch (error) {
-      throw error instanceof TimeoutError ? late() : error;
+      rethrowAfter(1, error instanceof TimeoutError ? late() : error);
     }
   }
 

@@ -1,5 +1,6 @@
 import { type Clock, OptionError, TimeoutError, type Wait } from "@coterie/host";
 import { sleepUntil } from "@coterie/node-kit";
+import { rethrowAfter } from "@coterie/service-blocks/internal";
 import { limits } from "../core/limits.ts";
 import type { Command, Query, Revocation } from "../core/machine.ts";
 import type { LocksPage, OverviewQuery, SessionsPage } from "../core/overview.ts";
@@ -50,7 +51,8 @@ export class Overview {
     const result = await this.#log.propose(revocation as unknown as Command, { signal, timeoutMs });
     if ("refused" in result) return false;
     for (;;) {
-      const { sessions } = await this.sessions({ after: id - 1, limit: 1, consistency: "stale", signal });
+      const page = this.sessions({ after: id - 1, limit: 1, consistency: "stale", signal });
+      const { sessions } = await page.catch((error) => rethrowAfter(1, error));
       const [session] = sessions;
       if (session?.id !== id) return true;
       const now = this.#clock.now();

@@ -1,10 +1,10 @@
 import { ifAvailable, isUnavailable } from "@coterie/disk-state/internal";
 import type { Clock, Wait } from "@coterie/host";
+import { rethrowAfter } from "@coterie/service-blocks/internal";
 import { usesReserve } from "../core/capacity/reserve.ts";
 import type { QueuesMachine } from "../core/machine.ts";
 import type { PutBatch } from "../core/puts/put-batch.ts";
 import type { QueueSettings } from "../core/settings/settings.ts";
-import { rethrowAfter } from "../errors.ts";
 import type { QueuesLog } from "../options.ts";
 import { wasCancelled } from "./puts/cancelled-ids.ts";
 import type { PutCommand } from "./puts/put-commands.ts";

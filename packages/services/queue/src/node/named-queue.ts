@@ -1,12 +1,13 @@
 import { type Cancel, OptionError, TimeoutError, type Wait, type Waiting } from "@coterie/host";
 import { hookOf, isOwnHandler } from "@coterie/host/internal";
 import type { ReadOptions } from "@coterie/log-engine";
+import { rethrowAfter } from "@coterie/service-blocks/internal";
 import { values } from "@coterie/state-machine";
 import type { Command, CommandOf, Peeked } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
 import type { Addition, Operation } from "../core/operations.ts";
 import type { Origins } from "../core/settings/origins.ts";
-import { NoQueueError, QueueInUseError, rethrowAfter, valuesOf } from "../errors.ts";
+import { NoQueueError, QueueInUseError, valuesOf } from "../errors.ts";
 import {
   type CurrentOptions,
   checkCustomId,

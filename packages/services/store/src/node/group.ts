@@ -8,7 +8,7 @@ import {
   type ReadOptions,
   StoppedError,
 } from "@coterie/log-engine";
-import { LogClock } from "@coterie/service-blocks/internal";
+import { LogClock, rethrowAfter } from "@coterie/service-blocks/internal";
 import type { LogPosition } from "@coterie/state-machine";
 import type { Command, Query, Result } from "../core/commands.ts";
 import { contains, type KeyRange } from "../core/key-range.ts";
@@ -114,15 +114,20 @@ export class Group implements Base {
 
   /** Compacts in several steps if there is much to discard. */
   async #compact(command: Extract<Command, { type: "compact" }>, wait: Wait): Promise<Result> {
-    for (;;) {
-      // A revision that may not exist yet is refused as a whole, so no step must come before it.
-      const isKnown = command.revision <= this.revision;
-      const rest = isKnown
-        ? await this.inspect(({ keyspace }) => keyspace.firstStepTo(command.revision), wait)
-        : undefined;
-      const result = await this.submit({ ...command, revision: rest ?? command.revision }, wait);
-      // If another node has already compacted further, an intermediate step is refused. This does not matter.
-      if (rest === undefined) return result;
+    let steps = 0;
+    try {
+      for (; ; steps++) {
+        // A revision that may not exist yet is refused as a whole, so no step must come before it.
+        const isKnown = command.revision <= this.revision;
+        const rest = isKnown
+          ? await this.inspect(({ keyspace }) => keyspace.firstStepTo(command.revision), wait)
+          : undefined;
+        const result = await this.submit({ ...command, revision: rest ?? command.revision }, wait);
+        // If another node has already compacted further, an intermediate step is refused. This does not matter.
+        if (rest === undefined) return result;
+      }
+    } catch (error) {
+      rethrowAfter(steps, error);
     }
   }
 

@@ -1,6 +1,7 @@
 import type { Host, Wait } from "@coterie/host";
 import { Deadline } from "@coterie/node-kit";
 import type { MessageInfo, MessagesPage, Queues } from "@coterie/queue";
+import { rethrowAfter } from "@coterie/service-blocks/internal";
 import { ignoreMissing } from "../queues/queue-tail.ts";
 import type { StoredTasks, TaskMessage } from "../stored-tasks.ts";
 
@@ -93,9 +94,7 @@ export class TaskRetries {
       }
     } catch (error) {
       // Earlier pages have been retried.
-      if (count > 0 && (error as { mayCommit?: boolean })?.mayCommit === false)
-        Object.assign(error!, { mayCommit: true });
-      throw error;
+      rethrowAfter(count, error);
     }
     if (skipped > 0)
       this.#host.warn(

@@ -1,5 +1,6 @@
 import { type Clock, OptionError, sleep, type Wait } from "@coterie/host";
 import { Deadline, refuseUnknown } from "@coterie/node-kit";
+import { rethrowAfter } from "@coterie/service-blocks/internal";
 import { values } from "@coterie/state-machine";
 import type { Command } from "../../core/commands.ts";
 import { historyLimits } from "../../core/history/life.ts";
@@ -82,7 +83,7 @@ export class Reports {
 
   async #send(report: Report, deadline: Deadline): Promise<boolean> {
     const { log, clock } = this.#route;
-    for (;;) {
+    for (let unknown = 0; ; unknown++) {
       if (this.#isLost()) return false;
       try {
         const result = await log.propose(report as unknown as Command, deadline.left);
@@ -90,7 +91,7 @@ export class Reports {
       } catch (error) {
         // A report takes effect once, so it can be repeated after a change of the leader.
         const isUnknown = (error as Error | undefined)?.name === "OutcomeUnknownError";
-        if (!isUnknown || deadline.left.timeoutMs === 0) throw error;
+        if (!isUnknown || deadline.left.timeoutMs === 0) rethrowAfter(unknown, error);
         await sleep(clock, retryMs, deadline.left.signal);
       }
     }

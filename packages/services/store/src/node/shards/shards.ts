@@ -1,6 +1,7 @@
 import type { Host, Wait } from "@coterie/host";
 import { type LogStatus, type ReadOptions, TimeoutError } from "@coterie/log-engine";
 import { Deadline } from "@coterie/node-kit";
+import { rethrowAfter } from "@coterie/service-blocks/internal";
 import type { Batch, WriteResult } from "../../core/batch.ts";
 import {
   type Command,
@@ -130,7 +131,7 @@ export class Shards implements Base {
 
   /** Each lease exists in all shards, because its keys may be in any shard. */
   async #proposeToAll(command: Command, wait: Wait): Promise<Result> {
-    const results = await Promise.all(this.all.map((shard) => shard.propose(command, wait)));
+    const results = await inAll(this.all.map((shard) => shard.propose(command, wait)));
     return results.find(({ refused }) => refused !== undefined) ?? results[0]!;
   }
 
@@ -162,7 +163,7 @@ export class Shards implements Base {
   async #compact(revision: number, wait: Wait): Promise<Result> {
     const current = await this.#map.latest(this.all, wait);
     if (revision > current) return { refused: "future", revision, current };
-    const results = await Promise.all(
+    const results = await inAll(
       this.all.map(async (shard) => {
         await this.#map.bringTo(shard, revision, wait);
         return shard.propose({ type: "compact", revision }, wait);
@@ -408,4 +409,9 @@ export class Shards implements Base {
 /** Ignores an error if the command may have been committed. The caller then checks again. */
 function unlessUnknown(error: unknown): undefined {
   if ((error as { readonly mayCommit?: boolean }).mayCommit !== true) throw error;
+}
+
+/** Awaits a write to several shards. The refusal of one shard says nothing about the others. */
+function inAll(writes: readonly Promise<Result>[]): Promise<Result[]> {
+  return Promise.all(writes).catch((error) => rethrowAfter(writes.length - 1, error));
 }

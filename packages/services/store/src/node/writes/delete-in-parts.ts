@@ -1,4 +1,5 @@
 import type { Clock, Wait } from "@coterie/host";
+import { rethrowAfter } from "@coterie/service-blocks/internal";
 import type { Operation } from "../../core/commands.ts";
 import { type Bytes, type KeyRange, oneKey } from "../../core/key-range.ts";
 import type { Page } from "../../core/keyspace/keyspace.ts";
@@ -41,7 +42,6 @@ export async function deleteInParts(base: Base, clock: Clock, range: KeyRange, w
       keys = { from: oneKey(entries.at(-1)!.key).to!, to: range.to };
     }
   } catch (error) {
-    if (deleted > 0 && error instanceof Error && "mayCommit" in error) error.mayCommit = true;
-    throw error;
+    rethrowAfter(deleted, error);
   }
 }
