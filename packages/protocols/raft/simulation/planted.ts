@@ -1,5 +1,6 @@
 import type { PlantedBug } from "@coterie/simulation";
 import { bug } from "./bug.ts";
+import { deployments } from "./planted-deployments.ts";
 import { firstMembers } from "./planted-first-members.ts";
 import { folders } from "./planted-folders.ts";
 import { groups } from "./planted-groups.ts";
@@ -283,6 +284,7 @@ const all: readonly PlantedBug[] = [
   ...quorums,
   ...firstMembers,
   ...lifecycle,
+  ...deployments,
   ...folders,
   ...histories,
 ];

@@ -1,8 +1,10 @@
 import { type Suite, simulate, World } from "@coterie/simulation";
+import { json } from "@coterie/state-machine";
 import { depth } from "@coterie/test-support";
 import test from "ava";
 import { suite as paxos } from "../../simulation/paxos.suite.ts";
 import { suite as contract } from "../../simulation/paxos-contract.suite.ts";
+import { suite as deployments } from "../../simulation/paxos-deployments.suite.ts";
 import { suite as elections } from "../../simulation/paxos-elections.suite.ts";
 import { suite as groups } from "../../simulation/paxos-groups.suite.ts";
 import { suite as members } from "../../simulation/paxos-members.suite.ts";
@@ -30,6 +32,7 @@ worlds(paxos, 2);
 worlds(elections, 1);
 worlds(members, 1);
 worlds(quorums, 1);
+worlds(deployments, 5);
 worlds(synod, 1);
 // The suite for all replicated logs.
 worlds(contract, 1);
@@ -113,4 +116,21 @@ test("invalid options are rejected", async (t) => {
   await t.throwsAsync(world.node("n1")!.propose("x".repeat(600_000)), { instanceOf: ValueTooLargeError });
   const { answer } = await ended(world, world.node("n1")!.propose("blue"));
   t.is(answer, "blue");
+});
+
+test("a value is chosen unchanged or refused, and stored JSON is read", async (t) => {
+  const world = calm();
+  const value = { owners: new Map([["eu", "n1"]]), at: new Date(5) };
+  const refused = world.call("n1", (synod) => synod.propose(new URL("https://example.com")));
+  await t.throwsAsync(refused, { name: "NotKeptError" });
+  await world.call("n1", (synod) => synod.propose(value));
+  t.deepEqual(await world.call("n2", (synod) => synod.learn()), value);
+
+  const options = { values: json() };
+  const earlier = calm(options);
+  await earlier.call("n1", (synod) => synod.propose({ at: 5 }));
+  options.values = undefined;
+  earlier.crash("n1");
+  earlier.start("n1");
+  t.deepEqual(await earlier.call("n1", (synod) => synod.learn()), { at: 5 });
 });

@@ -3,6 +3,7 @@ import { depth } from "@coterie/test-support";
 import test from "ava";
 import { suite } from "../../simulation/raft.suite.ts";
 import { suite as contract } from "../../simulation/raft-contract.suite.ts";
+import { suite as deployments } from "../../simulation/raft-deployments.suite.ts";
 import { suite as firstMembers } from "../../simulation/raft-first-members.suite.ts";
 import { suite as groups } from "../../simulation/raft-groups.suite.ts";
 import { suite as lease } from "../../simulation/raft-lease.suite.ts";
@@ -27,6 +28,7 @@ function worlds<Node, Call>(tried: Suite<Node, Call>, count: number): void {
 worlds(suite, 2);
 worlds(members, 2);
 worlds(lifecycle, 10);
+worlds(deployments, 30);
 worlds(lease, 1);
 worlds(onDisk, 1);
 worlds(firstMembers, 1);

@@ -1,0 +1,35 @@
+import type { NodeId } from "@coterie/host";
+import type { Suite } from "@coterie/simulation";
+import type { RegistersHandle } from "../calls.ts";
+import type { Tried } from "../consensus-suites.ts";
+import { allowed, mistakes } from "./changes.ts";
+import { DeploymentRun } from "./run.ts";
+
+/**
+ * Two releases of a program take turns, with kills, closes and snapshots. A change that docs/changing.md allows must stop no
+ * member. After a mistake, members must not go on giving different answers.
+ */
+export function deploymentsSuite(tried: Tried<RegistersHandle>): Suite<RegistersHandle, never> {
+  /** By the list of nodes, which all processes of a world share. */
+  const runs = new WeakMap<readonly NodeId[], DeploymentRun>();
+  return {
+    name: `${tried.name}-deployments`,
+    nodes: [1, 3, 3],
+    // The script draws the faults and the calls.
+    faults: "nothing",
+    calls: 1,
+    workload: { draw: () => ({}) as never, perform: () => undefined },
+    settings: { change: Object.keys({ ...allowed, ...mistakes }), snapshotEntries: [10_000, 10_000, 6] },
+    node: (host, nodes) => runs.get(nodes)!.start(tried, host),
+    mayStop: (error) => (error as Error).name === "NewerDataError",
+    script: (plan) => ({
+      machines: [],
+      history: [],
+      run(stage) {
+        const run = new DeploymentRun(stage, plan);
+        runs.set(stage.world.ids, run);
+        return run.run();
+      },
+    }),
+  };
+}
