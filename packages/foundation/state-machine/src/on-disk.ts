@@ -96,8 +96,8 @@ export interface OnDiskStateMachine<Command, Result, Query = never, Answer = nev
    */
   open(damaged?: (error: Error) => void): Promise<ReplicaRecords>;
   /**
-   * Whether the state has no data. A member that has applied nothing asks this before it takes the group's state, and otherwise
-   * saves its own state in a file. Default: whether the snapshot is empty, or is an empty array, object, map or set.
+   * Whether a state that has applied nothing has no data. If it has, the member saves it in a file before it takes the group's
+   * state. An empty snapshot, or one of an empty array, object, map or set, needs no such method.
    */
   isEmpty?(): boolean;
   /** The file or folder of the state, for messages to the operator. */

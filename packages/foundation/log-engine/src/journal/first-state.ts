@@ -11,6 +11,7 @@ import type { GroupSnapshots } from "../snapshots/group-snapshots.ts";
 import type { ReadableSnapshot } from "../snapshots/sender.ts";
 import { isSameSum, RunningSum } from "../snapshots/sum.ts";
 import { warnOfMachine } from "../warn.ts";
+import { isBlank } from "./blank-snapshot.ts";
 
 /** A larger state is not part of the first entry. Members that join later get a snapshot instead. */
 const stateBytesMax = 262_144;
@@ -30,7 +31,7 @@ export interface FirstStateParts {
   readonly isNew: boolean;
   readonly replica: Pick<
     Replica<never, unknown, never, unknown>,
-    "snapshot" | "restore" | "store" | "isOnDisk" | "version"
+    "snapshot" | "restore" | "store" | "isOnDisk" | "isEmpty" | "version"
   >;
 }
 
@@ -48,6 +49,8 @@ export class FirstState {
   /** Known from the start of a member that has applied nothing, until its state changes. */
   #own: OwnState | undefined;
   #mustFetch = false;
+  /** Set once the own state has been saved, or has turned out to need no saving. */
+  #hasYielded = false;
 
   constructor(parts: FirstStateParts) {
     this.#parts = parts;
@@ -132,6 +135,7 @@ export class FirstState {
     if (state.length === 0 || (isOnDisk && version === replica.version)) this.#refuseLarger(own, bytes);
     if (state.length === 0 && replica.isOnDisk && !(isCofounder && own)) throw this.#refusal(own, bytes);
     if (isUntouched && this.#mayHaveData) await this.#save(own, position);
+    this.#hasYielded = true;
     if (state.length === 0) {
       this.#mustFetch = true;
       throw this.#refusal(own, bytes);
@@ -146,23 +150,26 @@ export class FirstState {
    */
   async yieldTo(snapshot: ReadableSnapshot): Promise<void> {
     const { index, term, fileFormat, configuration } = snapshot.meta;
+    const { termStep = 1, replica } = this.#parts;
     // Each election adds at most one entry, and listing a voter's mark two. So a group with more entries is in use.
-    const elections = term / (this.#parts.termStep ?? 1);
     const listings = configuration?.renews === 0 ? 2 * configuration.voters.length : 0;
-    if (!this.#mayHaveData || index > elections + listings || fileFormat !== undefined) return;
-    const [own, theirs] = [await this.#measure(), await snapshot.sum()];
-    if (own !== undefined && isSameSum(own, theirs)) return;
-    if (index <= 1 + listings) this.#refuseLarger(own, theirs.bytes);
-    await this.#save(own, positionOf(snapshot.meta));
+    const mayBeFirst = index <= term / termStep + listings && fileFormat === undefined;
+    if (!this.#mayHaveData || !(mayBeFirst || replica.isOnDisk)) return;
+    const own = await this.#measure();
+    const theirs =
+      fileFormat === undefined && !(own && isBlank(own.state)) ? await snapshot.sum() : undefined;
+    if (theirs && mayBeFirst && index <= 1 + listings) this.#refuseLarger(own, theirs.bytes);
+    if (!(own && theirs && isSameSum(own, theirs))) await this.#save(own, positionOf(snapshot.meta));
+    this.#hasYielded = true;
   }
 
-  /** At a later start, a state in memory is only the initial state of that day's release. */
+  /** A state in memory comes from the program. Only at a founder's first start may that have loaded existing data. */
   get #mayHaveData(): boolean {
     const { isCofounder, replica, isNew } = this.#parts;
-    return isCofounder && (replica.isOnDisk || isNew);
+    return !this.#hasYielded && (replica.isOnDisk ? !replica.isEmpty : isCofounder && isNew);
   }
 
-  async #measure(): Promise<SnapshotSum | undefined> {
+  async #measure(): Promise<OwnState | undefined> {
     await this.#read();
     const own = this.#own;
     this.forget();
@@ -182,13 +189,17 @@ export class FirstState {
     );
   }
 
-  async #save(own: SnapshotSum | undefined, position: Position): Promise<void> {
+  async #save(own: OwnState | undefined, position: Position): Promise<void> {
     const { host, folder, group, replica } = this.#parts;
     if (own === undefined)
       return warnOfMachine(
         host,
-        `This founder of group ${group} takes the leader's state. It could neither compare nor save its own, because snapshot has failed.`,
+        `This member of group ${group} takes the leader's state. It could neither compare nor save its own, because snapshot has failed.`,
       );
+    if (isBlank(own.state)) return;
+    const ifEmpty = replica.isOnDisk
+      ? " If that state was empty, give the state machine a method isEmpty."
+      : "";
     // With the checksum in the name, a later start cannot overwrite the file with another state.
     const name = `own-state-${own.crc32.toString(16)}.snapshot`;
     // A snapshot that is never read would stay open, so it begins only once the file exists.
@@ -198,7 +209,7 @@ export class FirstState {
     const path = await saveExport(host.disk, folder, name, { ...position, version: 0, chunks });
     warnOfMachine(
       host,
-      `Group ${group} began with another state than this founder has, so this node takes the leader's. It has saved its own state as ${path} in its folder. If you need that data, pass the file to beginFrom for a new group. Otherwise, delete the file.`,
+      `Group ${group} began with another state than this member has, so this node takes the leader's. It has saved its own state as ${path} in its folder. If you need that data, pass the file to beginFrom for a new group. Otherwise, delete the file.${ifEmpty}`,
     );
   }
 }

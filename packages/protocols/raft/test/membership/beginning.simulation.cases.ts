@@ -31,6 +31,29 @@ for (const [size, row] of Object.entries({ small: "old", large: "x".repeat(300_0
     t.deepEqual(g.warnings, []);
   });
 
+for (const way of ["the first entry", "a snapshot"])
+  test(`before ${way} replaces the database of a joining node, it is saved unless it is empty`, async (t) => {
+    const saysEmpty = { isEmpty: () => true };
+    for (const [first, n2, n3] of [
+      [[], database(["only copy"]), database([])],
+      [["longer than the other"], database(["only copy"]), { ...database(["header"]), ...saysEmpty }],
+    ]) {
+      const machines = { n1: database([...first]), n2, n3 };
+      const g = scene(createRaft, { machine: ({ id }) => machines[id], options: { trailingEntries: 0 } });
+      for (const row of "abcdefgh") await g.write("n1", row);
+      if (way === "a snapshot") await g.world.call("n1", (member) => member.takeSnapshot());
+      await g.grow();
+      t.deepEqual(await g.readAll(), thrice([...first, ..."abcdefgh"].join()));
+      t.is(g.warnings.length, 1);
+      const [path] = /raft\/g\/own-state-\w+.snapshot/.exec(g.warnings[0]);
+      const saved = await g.world.call("n2", async () =>
+        (await g.world.host("n2").disk.open(path)).read(0, 999),
+      );
+      const before = (host) => host.id === "n1" && beginFrom(host, "g", [saved]);
+      t.is(await scene(createRaft, { before, machine: () => database([]) }).read("n1"), "only copy");
+    }
+  });
+
 test("a founder with an existing database stops and keeps it, if an empty founder is the first leader", async (t) => {
   const rows = ["old"];
   const machine = ({ id }) => database(id === "n1" ? rows : []);

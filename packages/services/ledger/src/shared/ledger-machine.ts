@@ -61,6 +61,10 @@ export class LedgerMachine implements OnDiskStateMachine<Uint8Array, number, nul
     this.#writer = parts.writer;
   }
 
+  isEmpty(): boolean {
+    return this.#size === 0;
+  }
+
   async open(): Promise<ReplicaRecords> {
     const files = new PublicFiles(this.#disk);
     const { merkleLog, signed } = await openMerkleLog(files, this.#parts);

@@ -70,6 +70,11 @@ export class DiskMachine extends BrokerMachine implements OnDiskStateMachine<Ent
     this.#health = health;
   }
 
+  /** All data comes from the log, so a state that has applied nothing has none. */
+  isEmpty(): boolean {
+    return true;
+  }
+
   async open(damaged?: (error: Error) => void): Promise<ReplicaRecords> {
     if (damaged !== undefined) this.onDamage = damaged;
     this.#checkpoints = await openSnapshots(this.#disk, { folder: "broker/checkpoints", keep: 1 });

@@ -58,6 +58,11 @@ export class DiskMachine extends QueuesMachine implements OnDiskStateMachine<Com
     return opened.takeRecords();
   }
 
+  /** All data comes from the log, so a state that has applied nothing has none. */
+  isEmpty(): boolean {
+    return true;
+  }
+
   async open(damaged?: (error: Error) => void): Promise<ReplicaRecords> {
     return this.#use(await this.#files.open(damaged));
   }

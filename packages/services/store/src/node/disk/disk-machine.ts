@@ -73,6 +73,11 @@ export class DiskMachine extends StoreMachine implements OnDiskStateMachine<Comm
     return this.#shown;
   }
 
+  /** All data comes from the log, so a state that has applied nothing has none. */
+  isEmpty(): boolean {
+    return true;
+  }
+
   async open(damaged?: (error: Error) => void): Promise<ReplicaRecords> {
     const opened = await this.#files.open(damaged);
     this.#shown = opened.state;
