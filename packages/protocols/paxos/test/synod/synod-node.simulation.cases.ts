@@ -1,7 +1,7 @@
 // The node that runs an agreement: what it keeps on its disk, and how it ends.
 import { sleep, withHost } from "@coterie/host";
 import { World } from "@coterie/simulation";
-import { bytes } from "@coterie/state-machine";
+import { bytes, values } from "@coterie/state-machine";
 import { outcomeOf } from "@coterie/test-support";
 import test from "ava";
 import { createSynod } from "../../src/index.ts";
@@ -105,8 +105,8 @@ test("the largest value can be chosen and stored, and an aborted call proposes n
     ask("n1", (synod) => synod.propose("red", { signal: AbortSignal.abort() })),
     { any: true },
   );
-  // JSON adds two quotes.
-  const largest = "x".repeat(523_998);
+  const headBytes = values().encode("x".repeat(523_000)).length - 523_000;
+  const largest = "x".repeat(524_000 - headBytes);
   await t.throwsAsync(
     ask("n1", (synod) => synod.propose(`${largest}x`)),
     { name: "ValueTooLargeError" },
