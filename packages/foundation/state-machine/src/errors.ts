@@ -127,7 +127,8 @@ const pathLengthMax = 100;
 /**
  * The value contains something that cannot be stored, such as a function. `path` shows where it is.
  * - May have happened: no
- * - What to do: Use plain objects, arrays, `Map`, `Set`, `Date`, `Uint8Array` and primitive values other than symbols.
+ * - What to do: Use plain objects, arrays, `Map`, `Set`, `Date`, `Uint8Array` and primitive values other than symbols. Copy other
+ *   values, as in `[...array]`, `{ ...object }` or `new Uint8Array(bytes)`. Compute the value of a getter in `query`.
  */
 export class NotKeptError extends Error {
   readonly code = "STATE_MACHINE_NOT_KEPT";
@@ -138,7 +139,7 @@ export class NotKeptError extends Error {
   constructor(what: string, path: string) {
     const place = path.length > pathLengthMax ? `${path.slice(0, pathLengthMax)}…` : path;
     super(
-      `${path === "" ? "The value" : `The value at ${place}`} is ${what}, which cannot be stored. Use plain objects, arrays, Map, Set, Date, Uint8Array, strings, numbers, bigints, booleans, null or undefined.`,
+      `${path === "" ? "The value" : `The value at ${place}`} is ${what}, which cannot be stored. Use plain objects, arrays, Map, Set, Date, Uint8Array, strings, numbers, bigints, booleans, null or undefined. See "Values" in the README of @coterie/state-machine.`,
     );
     this.path = path;
   }

@@ -118,6 +118,11 @@ export interface StateMachine<Command, Result, Query = never, Answer = never>
    */
   snapshot(): Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
   /**
+   * Takes the place of `snapshot` in a member. Its chunks can be read once, and commands wait in `prepareApply` until they exist.
+   * @internal
+   */
+  lazySnapshot?(): Iterable<Uint8Array>;
+  /**
    * Whether `restore` accepts a snapshot in several chunks, as they are read from disk. The process can then do other work in
    * between. Default: false. The snapshot then arrives as a single chunk, unless it has 512 MiB or more.
    */

@@ -116,14 +116,11 @@ test("a value that cannot be stored is refused, with the path to it", (t) => {
   t.is(refused([new Set([1, new WeakMap()])]), "[0].values[1]");
   t.is(refused(new Map([[undefined, new Account()]])), ".get(undefined)");
   t.is(refused({ price: new Float64Array(1) }), ".price");
+  t.is(refused({ found: /a/.exec("a") }), ".found");
   t.is(refused({ [Symbol("s")]: 1 }), "");
   t.throws(() => codec.encode({ a: new Account() }), {
     message: /a Account, which cannot be stored\. Use plain/,
   });
-  let deep: unknown = 0;
-  for (let i = 0; i < 50_000; i++) deep = [deep];
-  const tooDeep = t.throws(() => codec.encode(deep), { instanceOf: NotKeptError });
-  t.true(tooDeep!.message.length < 500);
 });
 
 test("values that json() has written can be read", (t) => {

@@ -11,14 +11,17 @@ export function isPlain(value: unknown): value is Plain {
   return prototype === null || Object.getPrototypeOf(prototype) === null;
 }
 
+/** What lies deeper is data, so that the functions here can be recursive. */
+const depthMax = 1_000;
+
 /** The names are sorted. An object that occurs twice has its fields only in its first place. */
-export function fieldsOf(value: unknown, seen: Set<unknown> = new Set()): Fields {
-  if (!isPlain(value) || seen.has(value)) return noFields;
+export function fieldsOf(value: unknown, seen: Set<unknown> = new Set(), depth = 0): Fields {
+  if (!isPlain(value) || depth > depthMax || seen.has(value)) return noFields;
   seen.add(value);
   return new Map(
     Object.keys(value)
       .sort()
-      .map((name) => [name, fieldsOf(value[name], seen)]),
+      .map((name) => [name, fieldsOf(value[name], seen, depth + 1)]),
   );
 }
 

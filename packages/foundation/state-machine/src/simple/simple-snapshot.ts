@@ -1,6 +1,7 @@
-import { ValueReader } from "../values/value-reader.ts";
-import { kinds, ValueWriter } from "../values/value-writer.ts";
-import { joined, piecesOf } from "../values/values.ts";
+import { PieceReader } from "../values/piece-reader.ts";
+import { StateRules } from "../values/storable.ts";
+import { ValueWriter } from "../values/value-writer.ts";
+import { firstOfJson, joined, piecesOf, values } from "../values/values.ts";
 import { type Fields, isPlain } from "./fields.ts";
 
 /*
@@ -17,22 +18,23 @@ const listOf = (fields: Fields): Listed => Array.from(fields, ([name, inner]) =>
 const fromList = (list: Listed): Fields => new Map(list.map(([name, inner]) => [name, fromList(inner)]));
 const [space, tab, brace, closingBrace] = [0x20, 0x09, 0x7b, 0x7d];
 
-export const isJson = (snapshot: Uint8Array): boolean => snapshot[0] === brace;
-
 export function noteOf(fields: Fields): string {
   return JSON.stringify(listOf(fields));
 }
 
-/** Throws `NotKeptError`. */
-export function writeState(state: object, fields: Fields, prefersJson: boolean): Uint8Array[] {
-  if (!isPlain(state)) return piecesOf(state);
-  const note = noteOf(fields);
-  const text = prefersJson ? exactJson(state) : undefined;
-  if (text !== undefined) return jsonWithNote(text, note);
-  const writer = new ValueWriter();
-  const hasNote = writer.writeWithNote(state, note);
-  const pieces = writer.finish();
-  return hasNote ? pieces : jsonWithNote("{}", note);
+/** Encodes a state in steps, between which it must not change. Each step has about one piece. Throws `NotKeptError`. */
+export function* writeState(
+  state: object,
+  note?: string,
+  prefersJson = false,
+): Generator<Uint8Array[], Uint8Array[]> {
+  const noted = isPlain(state) ? note : undefined;
+  const writer = new ValueWriter(state, new StateRules(), noted);
+  const text = noted !== undefined && prefersJson ? exactJson(state) : undefined;
+  // The writer also checks a state that becomes JSON.
+  while (!writer.write(text === undefined ? 1 : undefined)) yield writer.out.pieces.splice(0);
+  const pieces = writer.out.finish();
+  return text !== undefined || writer.lacksNote ? jsonWithNote(text ?? "{}", noted!) : pieces;
 }
 
 /** Undefined if JSON would change the state, or cannot hold it. */
@@ -56,16 +58,44 @@ function jsonWithNote(text: string, note: string): Uint8Array[] {
   return [encoder.encode(text), bits];
 }
 
-/** The fields in the note of a valid snapshot, if it has a note. */
-export function notedFields(snapshot: Uint8Array): Fields | undefined {
-  const note = noteIn(snapshot);
-  return note?.startsWith("[") ? fromList(JSON.parse(note)) : undefined;
+export interface ReadState {
+  readonly state: object;
+  /** The fields in the note, if there is one. */
+  readonly noted: Fields | undefined;
+  readonly isJson: boolean;
 }
 
-function noteIn(snapshot: Uint8Array): string | undefined {
-  if (snapshot[0] === kinds.object || snapshot[0] === kinds.record)
-    return new ValueReader(snapshot).readNote();
-  if (!isJson(snapshot)) return undefined;
+/** Decodes each chunk as it arrives, so that the snapshot is never in memory as a whole. Throws `ValueFormatError`. */
+export async function readState(
+  chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
+): Promise<ReadState> {
+  const reader = new PieceReader();
+  const json: Uint8Array[] = [];
+  let first: number | undefined;
+  for await (const chunk of chunks) {
+    first ??= chunk[0];
+    if (first! >= firstOfJson) json.push(new Uint8Array(chunk));
+    else reader.push(chunk);
+  }
+  if (json.length === 0)
+    return { state: reader.end() as object, noted: fieldsIn(reader.note), isJson: false };
+  const text = joined(json.splice(0));
+  const isJson = first === brace;
+  return { state: values<object>().decode(text), noted: fieldsIn(isJson && noteAfter(text)), isJson };
+}
+
+/** Decodes a state that is in memory already. */
+export function stateFrom(pieces: readonly Uint8Array[]): object {
+  const reader = new PieceReader();
+  for (const piece of pieces) reader.push(piece);
+  return reader.end() as object;
+}
+
+function fieldsIn(note: unknown): Fields | undefined {
+  return typeof note === "string" && note.startsWith("[") ? fromList(JSON.parse(note)) : undefined;
+}
+
+function noteAfter(snapshot: Uint8Array): string | undefined {
   const bits = snapshot.subarray(snapshot.lastIndexOf(closingBrace) + 1);
   if (!bits.every((bit) => bit === space || bit === tab)) return undefined;
   const bytes = new Uint8Array(bits.length >> 3);

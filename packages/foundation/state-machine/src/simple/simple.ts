@@ -3,7 +3,7 @@ import type { DigestRequest, DigestSteps } from "../digest.ts";
 import { OptionError } from "../errors.ts";
 import { asResultFailure, isThenable } from "../results.ts";
 import type { ByteCodec, LogPosition, StateMachine, Urgency } from "../state-machine.ts";
-import { joined, piecesOf, values } from "../values/values.ts";
+import { piecesOf, values } from "../values/values.ts";
 import {
   addNewFields,
   type Fields,
@@ -14,7 +14,8 @@ import {
   noFields,
   unionOf,
 } from "./fields.ts";
-import { isJson, notedFields, noteOf, writeState } from "./simple-snapshot.ts";
+import { LazySnapshot } from "./lazy-snapshot.ts";
+import { noteOf, readState, stateFrom, writeState } from "./simple-snapshot.ts";
 import { digestOf } from "./state-digest.ts";
 import { sampleAfter, textHash } from "./state-hash.ts";
 
@@ -70,8 +71,7 @@ const partNames: Readonly<Record<keyof SimpleStateMachine<object, never, never, 
   results: true,
 };
 
-/** A state up to this size is sometimes checked for values that a snapshot could not store. */
-const checkedBytesMax = 262_144;
+/** Up to this many commands, a small state is sometimes checked for values that a snapshot could not store. */
 const checksMax = 1_024;
 
 /**
@@ -87,14 +87,15 @@ export function stateMachine<State extends object, Command, Result, Query = null
   return new Simple(parts);
 }
 
+const snapshotAdvice =
+  "Its snapshots hold only the state that apply gets, so all other data would be lost at a restart. Keep the data there.";
+
 function checkKeys(parts: Readonly<Record<string, unknown>>): void {
   const inherited = ["snapshot", "restore"].filter((key) => key in parts);
   const keys = [...new Set([...Object.keys(parts), ...inherited])];
   const unknown = keys.filter((key) => !Object.hasOwn(partNames, key) && parts[key] !== undefined);
   const advice =
-    inherited.length > 0
-      ? "Its snapshots hold only the state that apply gets, so all other data would be lost at a restart. Keep the data there."
-      : `Its options are ${Object.keys(partNames).join(", ")}.`;
+    inherited.length > 0 ? snapshotAdvice : `Its options are ${Object.keys(partNames).join(", ")}.`;
   if (unknown.length > 0)
     throw new OptionError(`stateMachine has no option ${unknown.join(", ")}. ${advice}`);
   if (typeof parts.apply !== "function")
@@ -112,7 +113,8 @@ class Simple<State extends object, Command, Result, Query, Answer>
   readonly digest?: () => string | number;
   readonly #parts: Parts<State, Command, Result, Query, Answer>;
   readonly defaultDigest?: (request: DigestRequest) => DigestSteps;
-  readonly #initial: Uint8Array;
+  readonly restoresInPieces = true;
+  readonly #initial: readonly Uint8Array[];
   readonly #fields: Fields;
   /** The fields of `initial` in all releases that this state has passed through, and those of them that this release lacks. */
   #known: Fields;
@@ -124,7 +126,10 @@ class Simple<State extends object, Command, Result, Query, Answer>
   #prefersJson = false;
   #hashes: { readonly initialFields: number; readonly knownFields: number };
   #onFields: ((paths: readonly string[], areAdded: boolean) => void) | undefined;
-  #state: State;
+  /** Undefined during a restore, and after one has failed. */
+  #current: State | undefined;
+  /** Snapshots that may still have to encode a part of the state. */
+  #unfinished: LazySnapshot[] = [];
   #lastCommand: Command | undefined;
   #lastIndex: number | undefined;
   /** The number of applied commands; Infinity when the state is no longer checked. */
@@ -145,8 +150,8 @@ class Simple<State extends object, Command, Result, Query, Answer>
       throw new TypeError(
         `initial must be an object that apply can change, such as { total: 0 }, not ${String(state)}.`,
       );
-    this.#initial = values().encode(state);
-    this.#state = values<State>().decode(this.#initial);
+    this.#initial = [...new LazySnapshot(writeState(state))];
+    this.#current = stateFrom(this.#initial) as State;
     this.#fields = fieldsOf(this.#state);
     this.#known = this.#fields;
     const initialFields = textHash(noteOf(this.#fields));
@@ -156,10 +161,30 @@ class Simple<State extends object, Command, Result, Query, Answer>
   }
 
   fresh(): StateMachine<Command, Result, Query, Answer> {
+    // The new state machine would not have them.
+    const added = ["snapshot", "restore"].filter((key) => Object.hasOwn(this, key));
+    if (added.length > 0)
+      throw new OptionError(
+        `The result of stateMachine has got its own ${added.join(" and ")}. ${snapshotAdvice}`,
+      );
     return new Simple(this.#parts);
   }
 
+  get #state(): State {
+    if (this.#current) return this.#current;
+    throw new TypeError("This state machine has no state until its restore has succeeded.");
+  }
+
+  /** A command waits until all snapshots have encoded the state. It does not wait for their readers. */
+  prepareApply(): boolean {
+    if (this.#unfinished.length === 0) return true;
+    this.#unfinished[0]!.step();
+    this.#unfinished = this.#unfinished.filter(({ isDetached }) => !isDetached);
+    return this.#unfinished.length === 0;
+  }
+
   apply(command: Command, at: LogPosition): Result | Promise<Result> {
+    while (!this.prepareApply());
     this.#lastCommand = command;
     // Unit tests in JavaScript often pass no position.
     this.#lastIndex = at?.index;
@@ -187,8 +212,7 @@ class Simple<State extends object, Command, Result, Query, Answer>
   #check(): void {
     this.#applied++;
     if ((this.#applied & (this.#applied - 1)) !== 0) return;
-    const bytes = piecesOf(this.#state).reduce((sum, { length }) => sum + length, 0);
-    if (bytes > checkedBytesMax) this.#applied = Number.POSITIVE_INFINITY;
+    if (!writeState(this.#state).next().done) this.#applied = Number.POSITIVE_INFINITY;
   }
 
   query(query: Query): Answer | Promise<Answer> {
@@ -220,17 +244,22 @@ class Simple<State extends object, Command, Result, Query, Answer>
   }
 
   snapshot(): Uint8Array[] {
-    const pieces = writeState(this.#state, this.#known, this.#prefersJson);
+    return [...this.lazySnapshot()];
+  }
+
+  lazySnapshot(): Iterable<Uint8Array> {
+    const snapshot = new LazySnapshot(writeState(this.#state, noteOf(this.#known), this.#prefersJson));
     this.#prefersJson = false;
-    return pieces;
+    this.#unfinished = [...this.#unfinished, snapshot].filter(({ isDetached }) => !isDetached);
+    return snapshot;
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    const pieces: Uint8Array[] = [];
-    for await (const chunk of chunks) pieces.push(new Uint8Array(chunk));
-    const snapshot = joined(pieces);
-    const [state, initial] = [values<State>().decode(snapshot), values<State>().decode(this.#initial)];
-    const noted = notedFields(snapshot);
+    // There may be no room for two states. The old one no longer changes, so its snapshots can take their time.
+    this.#current = undefined;
+    this.#unfinished = [];
+    const { state, noted, isJson } = await readState(chunks);
+    const initial = stateFrom(this.#initial);
     // A state without keys is stored as JSON, which has no objects without a prototype.
     if (noted && Object.getPrototypeOf(initial) === null) Object.setPrototypeOf(state, null);
     // Without a note, a missing field may be new or deleted, and deleted data must not return.
@@ -238,10 +267,10 @@ class Simple<State extends object, Command, Result, Query, Answer>
       ? addNewFields(state, initial, this.#fields, noted)
       : missingFields(state, this.#fields);
     this.#added = noted ? foreignFields(this.#fields, noted) : noFields;
-    this.#wasJson = isJson(snapshot) && Object.keys(state).length > 0;
+    this.#wasJson = isJson && Object.keys(state).length > 0;
     if (!noted && isPlain(state)) this.#restoresWithoutFields++;
-    this.#prefersJson = !noted && isJson(snapshot);
-    this.#state = state;
+    this.#prefersJson = !noted && isJson;
+    this.#current = state as State;
     this.#known = unionOf(this.#fields, noted);
     this.#foreign = foreignFields(this.#known, this.#fields);
     this.#lastIndex = undefined;

@@ -12,7 +12,8 @@ const [skipsPerValue, keysPerValue] = [64, 4];
 /** The keys of an object can only be listed at once, which would block the event loop for an object with more keys. */
 const keysMax = 50_000;
 const small = 64;
-const depthMax = 200;
+/** A sample ends at this depth. The path to a value is searched only so far. */
+const pathMax = 200;
 const all = Number.POSITIVE_INFINITY;
 
 /** How many keys the larger objects had when they were last listed. */
@@ -47,6 +48,9 @@ export function listedKeys(object: object, budget: number): string[] | undefined
   return keys.length <= limit ? keys : undefined;
 }
 
+/** Yields nothing for a pause, or the visit of an inner value, whose hash it then gets. */
+type Visit = Generator<Visit | undefined, number, number>;
+
 type Entry = readonly [unknown, unknown];
 
 /** The entries of a collection that are hashed. `count` is about their number. */
@@ -66,7 +70,7 @@ export class StateHash {
   readonly #seed: number;
   readonly #keys: Sample["keys"];
   readonly #path: unknown[];
-  /** Without these hashes, shared objects could take exponential time. */
+  /** Without these hashes, shared objects could take exponential time. Below `pathMax`, it has all objects, with 0 until they are done. */
   readonly #costly: Map<unknown, number> = new Map();
   #work = 0;
   #pauseAt = stepWork;
@@ -80,13 +84,29 @@ export class StateHash {
 
   /** Leaves out the leaves of `ignored`. */
   *of(value: unknown, ignored: Fields | undefined, budget: number): Generator<void, number> {
+    // A chain of references would exceed the call stack.
+    const visits = [this.#visit(value, ignored, budget)];
+    let hash = 0;
+    while (visits.length > 0) {
+      const next = visits.at(-1)!.next(hash);
+      if (next.done) {
+        hash = next.value;
+        visits.pop();
+      } else if (next.value) visits.push(next.value);
+      else yield;
+    }
+    return hash;
+  }
+
+  *#visit(value: unknown, ignored: Fields | undefined, budget: number): Visit {
     const short = shortHash(value);
     if (short !== undefined) return short;
     if (typeof value === "string" || ArrayBuffer.isView(value))
       return yield* this.#sequence(value as string | Uint8Array, budget);
     const tag = Object.prototype.toString.call(value);
     if (tag === "[object Date]") return mix(2, shortHash(Number(value))!);
-    if (budget < 1 || this.#path.length >= depthMax || this.#path.includes(value)) return 0;
+    const isDeep = this.#path.length >= pathMax;
+    if (budget < 1 || (isDeep && budget !== all) || this.#path.includes(value)) return 0;
     const known = this.#costly.get(value);
     if (known !== undefined) return known;
     const began = this.#work;
@@ -96,17 +116,20 @@ export class StateHash {
       : this.#items(value, tag, budget);
     const share = (budget - 1) / count;
     let hash = mix(textHash(tag), size);
-    this.#path.push(value);
+    if (isDeep) this.#costly.set(value, 0);
+    else this.#path.push(value);
     for (const [key, item] of entries) {
+      if (this.#isStepOver()) yield;
       const one = mix(
-        shortHash(key) ?? (yield* this.of(key, undefined, share / 2)),
-        shortHash(item) ?? (yield* this.of(item, ignored?.get(key as string), share)),
+        shortHash(key) ?? (yield this.#visit(key, undefined, share / 2)),
+        shortHash(item) ?? (yield this.#visit(item, ignored?.get(key as string), share)),
       );
       hash = isObject ? (hash + one) | 0 : mix(hash, one);
-      if (this.#isStepOver()) yield;
     }
-    this.#path.pop();
-    if (budget === all && this.#work - began > small) this.#costly.set(value, hash);
+    if (!isDeep) this.#path.pop();
+    if (isDeep || (budget === all && this.#work - began > small)) this.#costly.set(value, hash);
+    // The way back up a chain takes time too.
+    if (isDeep && this.#isStepOver()) yield;
     return hash;
   }
 
@@ -116,7 +139,7 @@ export class StateHash {
     return true;
   }
 
-  *#sequence(value: string | Uint8Array, budget: number): Generator<void, number> {
+  *#sequence(value: string | Uint8Array, budget: number): Visit {
     let hash = mix(3, value.length);
     const stride = Math.max(1, Math.ceil(value.length / (small * Math.max(1, budget))));
     for (let at = this.#seed % stride, count = 1; at < value.length; at += stride, count++) {

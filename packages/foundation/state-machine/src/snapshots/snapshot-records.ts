@@ -96,7 +96,9 @@ export function* batches<Item>(
  */
 export function beginSnapshot(machine: {
   snapshot(): Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
+  lazySnapshot?(): Iterable<Uint8Array>;
 }): Iterable<Uint8Array> | AsyncIterable<Uint8Array> {
+  if (machine.lazySnapshot && !Object.hasOwn(machine, "snapshot")) return machine.lazySnapshot();
   if (!Object.prototype.toString.call(machine.snapshot).endsWith("GeneratorFunction]"))
     return atOnce("snapshot", machine.snapshot());
   const chunks = machine.snapshot() as Generator<Uint8Array, void> | AsyncGenerator<Uint8Array, void>;

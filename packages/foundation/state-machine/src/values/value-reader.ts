@@ -1,265 +1,173 @@
 import { ValueFormatError } from "../errors.ts";
-import { kinds } from "./value-writer.ts";
+import type { CostMeter } from "./cost-meter.ts";
+import { kinds as allKinds, depthMax } from "./kinds.ts";
+import { floatAt, keyAt, otherAt, textAt } from "./leaves.ts";
 
-const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
-/** A float and its bytes. */
-const float = new DataView(new ArrayBuffer(8));
-const shortTextMax = 24;
-const recentKeysMax = 512;
-/** Recent ASCII keys, by a hash of their bytes. Using a new string as a key takes much longer than comparing it. */
-const recentKeys: string[] = new Array(recentKeysMax).fill("");
+/** V8 compiles a constant of this module into the code, but looks an import up at each use. */
+const kinds = allKinds;
 
-/** About how many bytes of memory a decoded value and a decoded object take, besides their content. */
-const costs = { value: 16, object: 200 };
+/** What follows a kind: a varint, that many bytes, or eight bytes. */
+const [hasNumber, hasBytes, hasFloat] = [1, 2, 4];
+const forms: Uint8Array = /* @__PURE__ */ (() => {
+  const all = new Uint8Array(256);
+  for (const name of ["integer", "negative", "array", "object", "record", "map", "set", "again"] as const)
+    all[kinds[name]] = hasNumber;
+  for (const name of ["text", "units", "bigint", "bytes", "buffer"] as const)
+    all[kinds[name]] = hasNumber | hasBytes;
+  for (const name of ["float", "date"] as const) all[kinds[name]] = hasFloat;
+  return all;
+})();
 
-/** Decodes the output of a `ValueWriter`. Throws an error for other bytes. */
+/** An object whose content is being read. Frames take the place of the call stack, which a chain of references would exceed. */
+interface Frame {
+  readonly parent: Frame | undefined;
+  /** The frame of the last object in this one. It is used again, which saves a restore half of its garbage. */
+  child: Frame | undefined;
+  /** The frame around the whole value has the kind `undefined`. */
+  kind: number;
+  target: unknown;
+  /** The number of values. Keys count as values. */
+  count: number;
+  at: number;
+  /** The last key, or the whole value. */
+  key: unknown;
+}
+
+/** Decodes the output of a `ValueWriter`, in one piece or in many. Throws an error for other bytes. */
 export class ValueReader {
-  readonly #bytes: Uint8Array;
-  #at = 0;
+  /** The note of a `ValueWriter`, in a state. */
+  note: unknown;
+  /** How many bytes the first value that `read` has left needs at least. */
+  wanted = 0;
   /** Decoded objects, by their numbers. */
   readonly #seen: unknown[] = [];
+  #frame: Frame = frameOf(undefined, kinds.undefined, undefined, 1);
+  #depth = 0;
+  readonly #meter: CostMeter | undefined;
+  /** Arrays are created in their final size. Each item takes a byte, which bounds the memory that wrong lengths can claim. */
+  #itemsLeft: number;
+  readonly #isState: boolean;
 
-  constructor(bytes: Uint8Array) {
-    this.#bytes = bytes;
+  /** `length`: the number of all bytes. Only a snapshot's state has none, and is trusted. */
+  constructor(length?: number, meter?: CostMeter) {
+    this.#isState = length === undefined;
+    this.#itemsLeft = length ?? 0;
+    this.#meter = meter;
   }
 
-  get isAtEnd(): boolean {
-    return this.#at === this.#bytes.length;
+  /** Decodes a value that is in one piece. */
+  whole(bytes: Uint8Array): unknown {
+    if (this.read(bytes) < bytes.length) throw new ValueFormatError();
+    return this.end();
   }
 
-  protected get position(): number {
-    return this.#at;
+  /** Returns the value, after the last bytes. */
+  end(): unknown {
+    if (this.#frame.parent || this.#frame.at === 0) throw new ValueFormatError();
+    return this.#frame.key;
   }
 
-  protected get nextKind(): number | undefined {
-    return this.#bytes[this.#at];
+  /** Decodes the next bytes up to the first number or string that is incomplete, and returns how many those are. */
+  read(bytes: Uint8Array): number {
+    let at = 0;
+    let end = 0;
+    while (end < bytes.length) {
+      at = end;
+      end = this.#next(bytes, at);
+    }
+    this.wanted = end - at;
+    return end > bytes.length ? at : end;
   }
 
-  /** The number after the next value's kind: the length of a text, or the number of an earlier object. */
-  protected get nextNumber(): number {
-    const start = this.#at++;
-    const number = this.#varint();
-    this.#at = start;
-    return number;
-  }
-
-  read(): unknown {
-    const kind = this.#byte();
-    switch (kind) {
-      case kinds.undefined:
-        return undefined;
-      case kinds.null:
-        return null;
-      case kinds.true:
-        return true;
-      case kinds.false:
-        return false;
-      case kinds.integer:
-        return this.#varint();
-      case kinds.negative:
-        return -this.#varint();
-      case kinds.float:
-        return this.#float();
-      case kinds.text:
-        return this.#text();
-      case kinds.units:
-        return this.#units();
-      case kinds.bigint:
-        return BigInt(this.#text());
-      case kinds.again: {
-        const number = this.#varint();
-        if (number >= this.#seen.length) throw new ValueFormatError();
-        return this.#seen[number];
+  /** Returns where the value at `at` ends, without an object's content. Decodes it only if the bytes reach so far. */
+  #next(bytes: Uint8Array, at: number): number {
+    const { length } = bytes;
+    const seen = this.#seen;
+    let frame = this.#frame;
+    const kind = bytes[at]!;
+    const form = forms[kind]!;
+    let start = at + 1;
+    let number = 0;
+    if (form & hasNumber)
+      for (let scale = 1; ; scale *= 128) {
+        const byte = start < length ? bytes[start]! : 0;
+        start++;
+        number += (byte & 127) * scale;
+        if (byte < 128) break;
+        if (start - at > 8) throw new ValueFormatError();
       }
-      default:
-        return this.#object(kind);
+    const end = start + (form & hasBytes ? number : form & hasFloat ? 8 : 0);
+    if (end > length) return end;
+
+    const place = frame.at++;
+    const within = frame.kind;
+    const hasProperties = within === kinds.object || within === kinds.record;
+    const isKey = hasProperties && (place & 1) === 0;
+    this.#meter?.add(kind, number, end - at, isKey);
+    let value: unknown;
+    let count = 0;
+    if (kind === kinds.text) value = isKey ? keyAt(bytes, start, end) : textAt(bytes, start, end);
+    else if (isKey && kind !== kinds.units) throw new ValueFormatError();
+    else if (kind === kinds.integer) value = number;
+    else if (kind >= kinds.array && kind <= kinds.set) {
+      value = kind === kinds.object ? {} : this.#collection(kind, number);
+      count = kind === kinds.array || kind === kinds.set ? number : 2 * number;
+      seen.push(value);
+    } else if (kind === kinds.true || kind === kinds.false) value = kind === kinds.true;
+    else if (kind === kinds.float) value = floatAt(bytes, start);
+    else if (kind === kinds.null) value = null;
+    else if (kind === kinds.negative) value = -number;
+    else if (kind === kinds.again && number < seen.length) value = seen[number];
+    else if (kind !== kinds.undefined && (kind !== kinds.hole || within !== kinds.array)) {
+      value = otherAt(kind, bytes, start, end);
+      if (typeof value === "object") seen.push(value);
     }
-  }
 
-  /** Reads the beginning of an object, and returns the note of `writeWithNote` if there is one. */
-  readNote(): string | undefined {
-    this.#byte();
-    if (this.#count() < 2) return undefined;
-    const key = this.#key();
-    if (this.nextKind !== kinds.text) return undefined;
-    const note = this.read() as string;
-    return this.#key() === key ? note : undefined;
-  }
+    // An object gets its place before its content.
+    if (within === kinds.array) {
+      if (kind !== kinds.hole) (frame.target as unknown[])[place] = value;
+    } else if (within === kinds.set) (frame.target as Set<unknown>).add(value);
+    else if (within === kinds.undefined && place > 0) throw new ValueFormatError();
+    else if ((place & 1) === 0) frame.key = value;
+    else if (within === kinds.map) (frame.target as Map<unknown, unknown>).set(frame.key, value);
+    else if (frame.key === "__proto__" || (place === 3 && this.#isState && this.#depth === 1))
+      this.#define(frame, value);
+    else (frame.target as Record<string, unknown>)[frame.key as string] = value;
 
-  #object(kind: number): unknown {
-    switch (kind) {
-      case kinds.date:
-        return this.#note(new Date(this.#float()));
-      case kinds.bytes:
-        // The input may be a `Buffer`, whose `slice` does not copy.
-        return this.#note(new Uint8Array(this.#take()));
-      case kinds.buffer:
-        return this.#note(globalThis.Buffer?.from(this.#take()) ?? this.#take().slice());
-      case kinds.array:
-        return this.#array();
-      case kinds.object:
-        return this.#properties({});
-      case kinds.record:
-        return this.#properties(Object.create(null));
-      case kinds.map: {
-        const map = this.#note(new Map());
-        for (let left = this.#count(); left > 0; left--) map.set(this.read(), this.read());
-        return map;
+    if (count > 0) {
+      if (++this.#depth > depthMax && !this.#isState) throw new ValueFormatError();
+      frame = frameOf(frame, kind, value, count);
+    } else
+      for (; frame.at === frame.count && frame.parent !== undefined; frame = frame.parent) {
+        this.#depth--;
+        this.#meter?.leave();
       }
-      case kinds.set: {
-        const set = this.#note(new Set());
-        for (let left = this.#count(); left > 0; left--) set.add(this.read());
-        return set;
-      }
-      default:
-        throw new ValueFormatError();
-    }
+    this.#frame = frame;
+    return end;
   }
 
-  /** Call this before decoding the content of an object, which may refer to the object itself. */
-  #note<Value>(value: Value): Value {
-    this.#seen.push(value);
-    return value;
+  #collection(kind: number, count: number): unknown {
+    if (kind !== kinds.array)
+      return kind === kinds.map ? new Map() : kind === kinds.set ? new Set() : Object.create(null);
+    if (!this.#isState) this.#itemsLeft -= count;
+    if (this.#itemsLeft < 0) throw new ValueFormatError();
+    return count === 0 ? [] : new Array(count);
   }
 
-  #array(): unknown[] {
-    const array: unknown[] = this.#note([]);
-    const length = this.#count();
-    for (let i = 0; i < length; i++) {
-      if (this.#bytes[this.#at] === kinds.hole) {
-        this.#at++;
-        array.length = i + 1;
-      } else array[i] = this.read();
-    }
-    return array;
-  }
-
-  #properties(object: Record<string, unknown>): Record<string, unknown> {
-    this.#note(object);
-    for (let left = this.#count(); left > 0; left--) {
-      const key = this.#key();
-      const value = this.read();
-      if (key !== "__proto__") object[key] = value;
-      else
-        Object.defineProperty(object, key, { value, enumerable: true, configurable: true, writable: true });
-    }
-    return object;
-  }
-
-  #key(): string {
-    const bytes = this.#bytes;
-    const start = this.#at + 2;
-    const length = bytes[start - 1]!;
-    const isShort =
-      bytes[this.#at] === kinds.text && length <= shortTextMax && start + length <= bytes.length;
-    if (!isShort) {
-      const long = this.read();
-      if (typeof long !== "string") throw new ValueFormatError();
-      return long;
-    }
-    let hash = 0;
-    for (let i = 0; i < length; i++) hash = (hash * 31 + bytes[start + i]!) % recentKeysMax;
-    const recent = recentKeys[hash]!;
-    let isSame = recent.length === length;
-    for (let i = 0; isSame && i < length; i++) isSame = recent.charCodeAt(i) === bytes[start + i];
-    if (isSame) {
-      this.#at = start + length;
-      return recent;
-    }
-    const key = this.read() as string;
-    // Only in ASCII does each byte stand for one character.
-    if (key.length === length) recentKeys[hash] = key;
-    return key;
-  }
-
-  #byte(): number {
-    const byte = this.#bytes[this.#at++];
-    if (byte === undefined) throw new ValueFormatError();
-    return byte;
-  }
-
-  #varint(): number {
-    let value = 0;
-    for (let scale = 1; scale <= 2 ** 49; scale *= 128) {
-      const byte = this.#byte();
-      value += (byte & 127) * scale;
-      if (byte < 128) return value;
-    }
-    throw new ValueFormatError();
-  }
-
-  /** Reads a count of values or bytes. It cannot exceed the remaining input, because each takes at least one byte. */
-  #count(): number {
-    const count = this.#varint();
-    if (count > this.#bytes.length - this.#at) throw new ValueFormatError();
-    return count;
-  }
-
-  #float(): number {
-    for (let i = 0; i < 8; i++) float.setUint8(i, this.#byte());
-    return float.getFloat64(0, true);
-  }
-
-  #take(): Uint8Array {
-    const length = this.#count();
-    this.#at += length;
-    return this.#bytes.subarray(this.#at - length, this.#at);
-  }
-
-  #text(): string {
-    const length = this.#count();
-    const start = this.#at;
-    this.#at += length;
-    let text = "";
-    if (length <= shortTextMax)
-      for (let at = start; at < this.#at && this.#bytes[at]! < 128; at++)
-        text += String.fromCharCode(this.#bytes[at]!);
-    return text.length === length ? text : decoder.decode(this.#bytes.subarray(start, this.#at));
-  }
-
-  #units(): string {
-    const bytes = this.#take();
-    const units: string[] = [];
-    for (let at = 0; at + 1 < bytes.length; at += 2)
-      units.push(String.fromCharCode(bytes[at]! | (bytes[at + 1]! << 8)));
-    return units.join("");
+  /** For the key `__proto__`, and for the key that may replace a note. */
+  #define({ target, key }: Frame, value: unknown): void {
+    const [object, name] = [target as Record<string, unknown>, key as string];
+    if (Object.hasOwn(object, name)) this.note = object[name];
+    Object.defineProperty(object, name, { value, enumerable: true, configurable: true, writable: true });
   }
 }
 
-/**
- * Decodes bytes from an untrusted sender. A few bytes can describe a huge value, so this reader adds up the memory that the value
- * takes. An object that occurs twice counts twice, because a copy of the value would contain it twice.
- */
-export class BoundedReader extends ValueReader {
-  readonly #costMax: number;
-  /** By the number of the object. It is 0 until the object is complete. */
-  readonly #objectCosts: number[] = [];
-  #overhead = 0;
-
-  constructor(bytes: Uint8Array, costMax: number) {
-    super(bytes);
-    this.#costMax = costMax;
-  }
-
-  get cost(): number {
-    return this.position + this.#overhead;
-  }
-
-  /** Throws `RangeError` as soon as the cost is too high. */
-  override read(): unknown {
-    const before = this.cost;
-    const kind = this.nextKind!;
-    const isObject = kind >= kinds.date && kind !== kinds.again;
-    this.#overhead += isObject ? costs.object : costs.value;
-    if (kind === kinds.again) this.#overhead += this.#objectCosts[this.nextNumber] ?? 0;
-    // Parsing a number takes more than linear time.
-    else if (kind === kinds.bigint) this.#overhead += 100 * this.nextNumber;
-    else if (kind === kinds.units) this.#overhead += 8 * this.nextNumber;
-    if (this.cost > this.#costMax) throw new RangeError("The value is too large.");
-    if (!isObject) return super.read();
-    const number = this.#objectCosts.push(0) - 1;
-    const value = super.read();
-    this.#objectCosts[number] = this.cost - before;
-    return value;
-  }
+function frameOf(parent: Frame | undefined, kind: number, target: unknown, count: number): Frame {
+  const frame = parent?.child ?? { parent, child: undefined, kind, target, count, at: 0, key: undefined };
+  if (parent) parent.child = frame;
+  frame.kind = kind;
+  frame.target = target;
+  frame.count = count;
+  frame.at = 0;
+  return frame;
 }

@@ -1,12 +1,13 @@
 import { ValueFormatError } from "../errors.ts";
 import type { ByteCodec } from "../state-machine.ts";
-import { BoundedReader, ValueReader } from "./value-reader.ts";
+import { CostMeter } from "./cost-meter.ts";
+import { ValueReader } from "./value-reader.ts";
 import { ValueWriter } from "./value-writer.ts";
 
 /**
  * Encodes JSON values, `undefined`, `bigint`, `Date`, `Map`, `Set` and `Uint8Array`. All these values are restored unchanged,
  * and an object that occurs twice is still a single object. `encode` throws `NotKeptError` for other values, with the path to
- * them. `decode` also reads the output of `json()`.
+ * them, and for more than a million levels. `decode` also reads the output of `json()`.
  */
 export function values<Value>(): ByteCodec<Value> {
   return {
@@ -23,16 +24,16 @@ const NodeBuffer: typeof Buffer | undefined = globalThis.Buffer;
  * that is kept holds several kilobytes.
  */
 export function encodePooled(value: unknown): Uint8Array {
-  const writer = new ValueWriter();
-  writer.write(value);
-  return joined(writer.finish((bytes) => NodeBuffer?.from(bytes) ?? bytes.slice()));
+  const writer = new ValueWriter(value);
+  writer.write();
+  return joined(writer.out.finish((bytes) => NodeBuffer?.from(bytes) ?? bytes.slice()));
 }
 
 /** Encodes a value of any size in pieces of at most 256 KiB. */
 export function piecesOf(value: unknown): Uint8Array[] {
-  const writer = new ValueWriter();
-  writer.write(value);
-  return writer.finish();
+  const writer = new ValueWriter(value);
+  writer.write();
+  return writer.out.finish();
 }
 
 export function joined(pieces: readonly Uint8Array[]): Uint8Array {
@@ -47,37 +48,32 @@ export function joined(pieces: readonly Uint8Array[]): Uint8Array {
 }
 
 const json = new TextDecoder("utf-8", { fatal: true });
-const firstOfJson = 0x20;
+export const firstOfJson = 0x20;
 
 /** Throws `ValueFormatError`. */
 function read(bytes: Uint8Array): unknown {
   try {
     if (bytes[0]! >= firstOfJson) return JSON.parse(json.decode(bytes));
-    const reader = new ValueReader(bytes);
-    const value = reader.read();
-    if (reader.isAtEnd) return value;
+    return new ValueReader(bytes.length).whole(bytes);
   } catch (cause) {
     throw new ValueFormatError({ cause });
   }
-  throw new ValueFormatError();
 }
 
 /**
  * Decodes the output of `values()` from a sender that is not trusted. `cost` is about the memory that a deep copy of the value
- * takes, in bytes. Returns undefined if that is more than `costMax`. Throws `ValueFormatError`.
+ * takes, in bytes. Returns undefined if that is more than `costMax`. Throws `ValueFormatError`, also for more than 1,000 levels.
  */
 export function decodeWithin(
   bytes: Uint8Array,
   costMax: number,
 ): { readonly value: unknown; readonly cost: number } | undefined {
-  const reader = new BoundedReader(bytes, costMax);
+  const meter = new CostMeter(costMax);
   try {
-    const value = reader.read();
-    if (reader.cost > costMax) return undefined;
-    if (reader.isAtEnd) return { value, cost: reader.cost };
+    const value = new ValueReader(bytes.length, meter).whole(bytes);
+    return { value, cost: meter.cost };
   } catch (cause) {
-    if (reader.cost > costMax) return undefined;
+    if (meter.cost > costMax) return undefined;
     throw new ValueFormatError({ cause });
   }
-  throw new ValueFormatError();
 }

@@ -139,3 +139,39 @@ test("a result with a symbol for a key is refused, like any other value that mem
   const bad = stateMachine({ initial: {}, apply: () => ({ a: 1, [Symbol("s")]: 1 }) });
   t.throws(() => bad.apply(null, end), { instanceOf: NotKeptError });
 });
+
+test("a state is refused if its restored copy would behave differently", (t) => {
+  class Stack extends Array {}
+  const memory = new Uint8Array(8);
+  const named = (value: object): object => Object.assign(value, { total: 1 });
+  for (const [part, message] of [
+    [Object.defineProperty({}, "total", { get: () => 1, enumerable: true }), /\.part\.total is a getter/],
+    [Object.defineProperty({}, "total", { set: () => {}, enumerable: true }), /getter or setter/],
+    [Object.defineProperty({}, "total", { value: 1 }), /not enumerable/],
+    [Object.create(named(Object.create(null))), /inherited/],
+    [new Proxy({}, {}), /Proxy/],
+    [new Stack(), /\.part is a Stack/],
+    ...[[1], new Array(1), new Map(), new Set(), new Date(0)].map((one) => [named(one), /named properties/]),
+    [Object.assign([], { [Symbol("s")]: 1 }), /named properties/],
+    [[memory.subarray(3), memory.subarray(0, 4)], /overlap/],
+  ] as [object, RegExp][]) {
+    const refusal = { instanceOf: NotKeptError, message };
+    t.throws(() => stateMachine({ initial: { part }, apply: () => 0 }), refusal);
+    const machine = stateMachine({ initial: {}, apply: (state) => void Object.assign(state, { part }) });
+    t.throws(() => machine.apply(null, end), refusal);
+    t.throws(() => machine.snapshot(), refusal);
+  }
+  const initial = Object.freeze([
+    memory.subarray(4),
+    memory.subarray(0, 4),
+    memory.slice(),
+    [undefined],
+    new Array(2),
+  ]);
+  t.notThrows(() => stateMachine({ initial, apply: () => 0 }));
+});
+
+test("a snapshot that is added to a state machine is refused, because its members would not use it", (t) => {
+  const machine = Object.assign(stateMachine({ initial: {}, apply: () => 0 }), { snapshot: () => [] });
+  t.throws(() => new Replica(machine), { name: "OptionError", message: /its own snapshot/ });
+});
