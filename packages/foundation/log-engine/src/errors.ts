@@ -375,17 +375,18 @@ export class WitnessError extends Error {
 
 /**
  * This node does not vote, so it forwarded the call to a member. That member rejected the call.
- * - May have happened: no
+ * - May have happened: check `mayCommit`
  * - What to do: Look up the error code in `reason`, which comes from the member that rejected the call.
  */
 export class MemberRefusedError extends Error {
   readonly code = "LOG_MEMBER_REFUSED";
   override readonly name = "MemberRefusedError";
-  readonly mayCommit = false;
+  readonly mayCommit: boolean;
   /** The code of the member's own error. */
   readonly reason: string;
-  constructor(member: string, reason: string, message: string) {
+  constructor(member: string, reason: string, message: string, mayCommit = false) {
     super(`${member} rejected the request: ${message}`);
+    this.mayCommit = mayCommit;
     this.reason = reason;
   }
 

@@ -338,10 +338,7 @@ export class AskedMembers implements Disposable {
         if (refusal.code === "STATE_MACHINE_RESULT_NOT_KEPT")
           throw Object.assign(new ResultNotKeptError(), { message: refusal.message });
         if (refusal.code === commandTooNew) throw new MembersBehindError(0, [member], refusal.message);
-        if (refusal.isUncertain)
-          throw Object.assign(new MemberRefusedError(member, refusal.code, refusal.message), {
-            mayCommit: true,
-          });
+        if (refusal.isUncertain) throw new MemberRefusedError(member, refusal.code, refusal.message, true);
         if (refusal.mayCommit) throw timedOut(true);
         // All members share the overloaded log. The general code means that only this member cannot serve.
         if (!errand.isQuestion && refusal.code.endsWith("_BUSY") && refusal.code !== "COTERIE_BUSY")

@@ -31,6 +31,11 @@ export class SharedTimer implements Clock, Disposable {
     this.#clock = clock;
   }
 
+  /** The host's own clock, for a wait that must also end after the groups are closed. */
+  get lasting(): Clock {
+    return this.#clock;
+  }
+
   now(): number {
     return this.#clock.now();
   }

@@ -47,8 +47,8 @@ async function behind() {
   world.crash("n3");
   await world.runFor(2_000);
   await world.call("n1", async (member) => {
-    await member.openSession();
-    scene.once = { session: member.status().appliedIndex, sequence: 1, answered: 0 };
+    const { id } = await member.openSession();
+    scene.once = { session: id, sequence: 1, answered: 0 };
     await member.propose(first, { once: scene.once });
     for (let value = 1; value <= 16; value++) await member.propose({ key: "k", value });
   });

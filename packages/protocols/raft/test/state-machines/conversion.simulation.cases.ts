@@ -19,14 +19,14 @@ for (const [what, options] of [
   ["a snapshot instead of its first entries", { snapshotEntries: 8, trailingEntries: 0 }],
 ])
   test(`a log with ${what} moves to disk with its sessions, after a fault at any step`, async (t) => {
-    const once = { session: 2, sequence: 1, answered: 0 };
+    const once = { session: 0, sequence: 1, answered: 0 };
     const first = { key: "first", value: 1, from: null };
     const counts = await faultAtEveryStep({
       async prepare() {
         const world = new World({ seed: 1, nodes: 1, start: async (host) => ({ host }) });
         await world.call("n1", async ({ host }) => {
           await using member = await open(host, new Registers(), options);
-          await member.openSession();
+          once.session = (await member.openSession()).id;
           await member.propose(first, { once });
           for (let value = 0; value < 10; value++) await member.propose({ key: `k${value}`, value });
         });

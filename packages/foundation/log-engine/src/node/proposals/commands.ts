@@ -1,7 +1,7 @@
-import type { Clock } from "@coterie/host";
 import type { LoggedCommand, Outcome } from "@coterie/state-machine";
 import { checkedVersion, commandBytes, sessionLimits } from "@coterie/state-machine/internal";
 import type { SessionLimits } from "../../gen/log.ts";
+import type { SharedTimer } from "../../groups/shared-timer.ts";
 import { Checks, type ProposeOptions } from "../../options.ts";
 import { uniqueId } from "../../unique-id.ts";
 import type { Opened } from "../open.ts";
@@ -101,7 +101,7 @@ export class Commands<Command, Result> {
       propose: (command, proposeOptions) => this.#propose(command, proposeOptions),
       close: async (session) => void (await this.#parts.submit({ kind: "close", session }, {})),
       // The timer that groups share ends with them, but a session's calls on a closed member must still end.
-      clock: (host.clock as { readonly lasting?: Clock }).lasting ?? host.clock,
+      clock: (host.clock as Partial<SharedTimer>).lasting ?? host.clock,
       limits,
       // A later session may bring other limits.
       get answersMax() {
