@@ -6,6 +6,8 @@ import type { NodeId, Random } from "@coterie/host";
 import { pick, type Stage, simulatedAddress } from "@coterie/simulation";
 import { type Fault, founders, lastRelease, type Machines, namesAfter, type StackNode } from "./machines.ts";
 
+const faults: readonly Fault[] = ["before its groups", "after its groups"];
+
 export class Operator {
   /** The release that new processes get. */
   release = 0;
@@ -105,11 +107,16 @@ export class Operator {
   ship(random: Random): Promise<void> {
     const isNext = this.fault === undefined && this.release < lastRelease;
     if (isNext) this.release++;
-    this.fault =
-      isNext && random.float() < 0.4
-        ? pick(random, ["before its groups", "after its groups"] as const)
-        : undefined;
+    this.fault = isNext && random.float() < 0.4 ? pick(random, faults) : undefined;
     return this.roll(random);
+  }
+
+  /** Ships the next release to all nodes, with a faulty part. */
+  shipFault(random: Random): void {
+    if (this.fault !== undefined || this.release === lastRelease) return;
+    this.release++;
+    this.fault = pick(random, faults);
+    for (const id of this.outdated) this.deploy(id);
   }
 
   rollBack(random: Random): Promise<void> {
@@ -122,7 +129,9 @@ export class Operator {
   /** Lets a release with a new group run on all nodes for a while, and then rolls it back on all but `except`. */
   async #tryRelease(except?: NodeId): Promise<void> {
     const { ids, stage } = this.#machines;
-    [this.release, this.fault] = [Math.max(1, this.release), undefined];
+    // A failed part leaves its groups absent too.
+    if (this.fault !== undefined) return;
+    this.release = Math.max(1, this.release);
     for (const id of this.outdated) this.deploy(id);
     await this.becomeReady(ids, 3_000);
     await this.rest(1_500);
@@ -156,8 +165,12 @@ export class Operator {
     }
     this.#machines.paused = undefined;
     if (down === undefined) return;
+    // A node that is cut off cannot ask for drops before it opens its groups.
+    const heal = random.float() < 0.5 ? stage.world.partition([down], others) : undefined;
     stage.world.crash(down, "process");
     stage.world.start(down);
+    await this.rest(1_000);
+    heal?.();
   }
 
   async #mayChange(except?: NodeId): Promise<boolean> {

@@ -97,6 +97,7 @@ async function recover(machines: Machines, operator: Operator, withinMs: number)
   const { world } = stage;
   const random = world.random.fork("recovery");
   stage.heal(world.ids);
+  if (random.float() < 0.3) operator.shipFault(random);
   await serveBesideFailure(machines, operator, withinMs);
   [operator.release, operator.fault] = [lastRelease, undefined];
   for (const id of operator.outdated) operator.deploy(id);

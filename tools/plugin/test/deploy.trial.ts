@@ -179,6 +179,10 @@ async function growShrinkAndRestore(t: ExecutionContext, cluster: Deployment, gr
   t.is(refused.status, 1);
   t.regex(refused.output, /COTERIE_SECRET/);
   t.like(await cluster.remove("n9", "n2"), { status: 1 });
+  t.regex(
+    (await cluster.remove("--group counter", "n2")).output,
+    /"counter" cannot be dropped while it runs/,
+  );
   await votersAre(cluster.ids);
 
   const reports = [];

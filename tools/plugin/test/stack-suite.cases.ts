@@ -12,6 +12,7 @@ test("the stack's suite reaches restores, adoptions, nodes that move together, d
     "restore",
     "adopt",
     "drop",
+    "opens a dropped group",
     "name is used again",
     "waits for an absent group",
     "move together",

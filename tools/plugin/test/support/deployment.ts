@@ -212,7 +212,7 @@ export class Deployment {
   /** Runs the guide's command on the machine `on`. */
   remove(id: string, on: string, changes: Record<string, string> = {}) {
     const [, ...args] = this.#command(on, /^node .*remove\.mjs/m);
-    return execute(process.execPath, [...args, id], { env: changes }).then(
+    return execute(process.execPath, [...args, ...id.split(" ")], { env: changes }).then(
       ({ stdout, stderr }) => ({ status: 0, output: stdout + stderr }),
       ({ code, stdout, stderr }) => ({ status: code, output: stdout + stderr }),
     );
