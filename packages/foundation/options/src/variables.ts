@@ -11,7 +11,7 @@ const ofAnyPackage: ReadonlySet<string> = new Set(
     "DIRECTORY HTTP PEERS JOIN KEYS CONSENSUS GROUPS BEGIN_WITH_MAJORITY", // coterie node
     "URL VOTERS TLS_CERT TLS_KEY LOG_FORMAT", // clients and coterie serve
     "NODES API_TOKEN TOKEN FENCING_TOKEN", // the command line's clients
-    "SOCKETS CURVE ACCEPT_REPLAY MPI_RANK MPI_SIZE MPI_PATH",
+    "SOCKETS CURVE ACCEPT_REPLAY RISK_UNLOCKED_FOLDER MPI_RANK MPI_SIZE MPI_PATH",
     "REPOSITORY TEST_RUN PLANT", // this repository's tools
   ].flatMap((names) => names.split(" ")),
 );
@@ -27,7 +27,7 @@ export function refuseMisspelledVariables(
   known: readonly string[],
   ErrorClass: OptionErrorClass = OptionError,
 ): void {
-  const names = [...known, "SOCKETS", "CURVE", "ACCEPT_REPLAY"];
+  const names = [...known, "SOCKETS", "CURVE", "ACCEPT_REPLAY", "RISK_UNLOCKED_FOLDER"];
   for (const [name, value] of Object.entries(env)) {
     const given = value ? unknownPartOf(name, value, known) : undefined;
     if (given === undefined) continue;

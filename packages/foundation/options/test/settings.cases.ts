@@ -71,7 +71,7 @@ function warningsOf(env: Record<string, string>): string[] {
 }
 
 test("every reader accepts the variable that each host reads for replays", (t) => {
-  t.deepEqual(warningsOf({ COTERIE_ACCEPT_REPLAY: "always" }), []);
+  t.deepEqual(warningsOf({ COTERIE_ACCEPT_REPLAY: "always", COTERIE_RISK_UNLOCKED_FOLDER: "true" }), []);
   t.throws(() => warningsOf({ COTERIE_ACEPT_REPLAY: "always" }), { message: /mean COTERIE_ACCEPT_REPLAY/ });
 });
 

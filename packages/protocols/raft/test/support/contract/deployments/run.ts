@@ -43,6 +43,8 @@ export class DeploymentRun {
   async start({ create }: Tried<RegistersHandle>, host: Host): Promise<RegistersHandle> {
     const release = this.#releaseOf(host.id);
     if (release === 2) this.#upgraded.add(host.id);
+    // These warnings are expected, so only the report needs them. With the simulator's own function, they are also printed.
+    host.warn = host.warn.bind(host);
     const stopped = (error: Error): void => {
       this.#stops.set(host.id, error);
       const isTooOld = error.name === "NewerDataError" && release === 1 && this.#nextCommand !== "unused";
