@@ -73,10 +73,23 @@ export class ValueReader {
     let end = 0;
     while (end < bytes.length) {
       at = end;
-      end = this.#next(bytes, at);
+      end = this.#shortKey(bytes, at) || this.#next(bytes, at);
     }
     this.wanted = end - at;
     return end > bytes.length ? at : end;
+  }
+
+  /** Nearly half of all values are short keys. Returns where it ends, or 0 for any other value. */
+  #shortKey(bytes: Uint8Array, at: number): number {
+    const frame = this.#frame;
+    const start = at + 2;
+    if (frame.kind !== kinds.object || (frame.at & 1) === 1 || start > bytes.length) return 0;
+    const end = start + bytes[at + 1]!;
+    if (bytes[at] !== kinds.text || end - start > 127 || end > bytes.length) return 0;
+    this.#meter?.add(kinds.text, end - start, end - at, true);
+    frame.key = keyAt(bytes, start, end);
+    frame.at++;
+    return end;
   }
 
   /** Returns where the value at `at` ends, without an object's content. Decodes it only if the bytes reach so far. */
@@ -106,7 +119,7 @@ export class ValueReader {
     this.#meter?.add(kind, number, end - at, isKey);
     let value: unknown;
     let count = 0;
-    if (kind === kinds.text) value = isKey ? keyAt(bytes, start, end) : textAt(bytes, start, end);
+    if (kind === kinds.text) value = textAt(bytes, start, end);
     else if (isKey && kind !== kinds.units) throw new ValueFormatError();
     else if (kind === kinds.integer) value = number;
     else if (kind >= kinds.array && kind <= kinds.set) {
