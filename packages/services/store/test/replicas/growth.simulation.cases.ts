@@ -100,3 +100,16 @@ test("a first voter with an empty log starts after a crash between its note of l
   await world.runFor(1_000);
   t.deepEqual([world.failures, world.node("n1").store.metrics().store_groups_held], [[], 2]);
 });
+
+test("a node that gets a shard on disk has no state of its own to save [slow]", async (t) => {
+  let members = [{ id: "n1" }];
+  const log = (host, options) => calmRaft(host, { ...options, snapshotEntries: 4, trailingEntries: 0 });
+  const options = { log, voters: ["n1"], groups: 2, replicas: 2, members: () => members };
+  const start = (host) => createStore(host, { ...options, folder: "state" });
+  using world = new World({ seed: 3, nodes: 2, machines: { stateFiles: {} }, start });
+  for (let i = 0; i < 12; i++) await world.call("n1", (store) => store.put(`key ${i}`, "kept"));
+  members = [{ id: "n1" }, { id: "n2" }];
+  t.true(await world.until(() => world.node("n2")?.metrics().store_groups_held === 2, 30_000));
+  await world.runFor(5_000);
+  t.notRegex(world.warnings.map(({ text }) => text).join(), /saved its own state/);
+});
