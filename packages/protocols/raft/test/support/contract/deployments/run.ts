@@ -1,10 +1,16 @@
 import { inspect, isDeepStrictEqual } from "node:util";
-import { type Host, type NodeId, type Random, seededRandom } from "@coterie/host";
+import { type AllowUndefined, type Host, type NodeId, type Random, seededRandom } from "@coterie/host";
 import { type Plan, pick, type Release, type Stage, shuffle, type World } from "@coterie/simulation";
+import type { ConsensusOptions } from "../../../../src/node/consensus-options.ts";
 import { smallJournal } from "../../small-journal.ts";
-import type { RegistersHandle } from "../calls.ts";
 import type { Tried } from "../consensus-suites.ts";
-import { allowed, type Change, type Command, mistakes } from "./changes.ts";
+import { allowed, type BankMember, type Change, type Command, mistakes, type View } from "./changes.ts";
+
+/** The protocols take any state machine, although `Tried` names that of the registers. */
+type Create = (
+  host: Host,
+  options: AllowUndefined<ConsensusOptions<Command, unknown, null, View>>,
+) => Promise<BankMember>;
 
 const wait = { timeoutMs: 3_000 };
 /** Shorter and longer than the times after which a member hashes its state. */
@@ -14,8 +20,8 @@ const show = (value: unknown): string => inspect(value, { depth: 9, breakLength:
 
 /** One run of `deploymentsSuite`. */
 export class DeploymentRun {
-  readonly #stage: Stage<RegistersHandle>;
-  readonly #world: World<RegistersHandle>;
+  readonly #stage: Stage<BankMember>;
+  readonly #world: World<BankMember>;
   readonly #random: Random;
   readonly #change: Change;
   readonly #isMistake: boolean;
@@ -26,11 +32,11 @@ export class DeploymentRun {
   readonly #upgraded = new Set<NodeId>();
   readonly #tokens = new Map<NodeId, string>();
   /** A session is dropped when a call fails, because the limits may have ended it. */
-  readonly #sessions = new WeakMap<RegistersHandle, Awaited<ReturnType<RegistersHandle["openSession"]>>>();
+  readonly #sessions = new WeakMap<BankMember, Awaited<ReturnType<BankMember["openSession"]>>>();
   readonly #deposits = { acknowledged: 0, tried: 0 };
   #nextCommand: "unused" | "perhaps used" | "used" = "unused";
 
-  constructor(stage: Stage<RegistersHandle>, { seed, settings }: Plan) {
+  constructor(stage: Stage<BankMember>, { seed, settings }: Plan) {
     const name = String(settings!.change);
     this.#stage = stage;
     this.#world = stage.world;
@@ -40,7 +46,7 @@ export class DeploymentRun {
     this.#snapshotEntries = Number(settings!.snapshotEntries);
   }
 
-  async start({ create }: Tried<RegistersHandle>, host: Host): Promise<RegistersHandle> {
+  async start({ create }: Tried, host: Host): Promise<BankMember> {
     const release = this.#releaseOf(host.id);
     if (release === 2) this.#upgraded.add(host.id);
     // These warnings are expected, so only the report needs them. With the simulator's own function, they are also printed.
@@ -51,7 +57,7 @@ export class DeploymentRun {
       if (!isTooOld && !(this.#isMistake && error.name === "ChangedReplayError"))
         this.#stage.violate("stopped", `${host.id} has stopped on release ${release}: ${error}`);
     };
-    const member = await create(host, {
+    const member = await (create as unknown as Create)(host, {
       ...smallJournal,
       group: "bank",
       voters: this.#world.ids,
@@ -154,7 +160,7 @@ export class DeploymentRun {
       this.#stage.violate("early command", "a new command was applied, although a member was never upgraded");
   }
 
-  async #send(member: RegistersHandle, command: Command): Promise<unknown> {
+  async #send(member: BankMember, command: Command): Promise<unknown> {
     if (!this.#change.sessions) return member.propose(command, wait);
     const session = this.#sessions.get(member) ?? (await member.openSession(wait));
     this.#sessions.delete(member);
@@ -165,20 +171,24 @@ export class DeploymentRun {
 
   /** Undefined if the member gives no answer. */
   async #read(id: NodeId): Promise<unknown> {
-    const { value, error } = await this.#call(id, (member) => member.read(null, wait));
+    const { value } = await this.#call(id, (member) => member.read(null, wait));
     const { acknowledged, tried } = this.#deposits;
-    if (!error && !(value.deposits >= acknowledged && value.deposits <= tried))
+    if (value && !(value.deposits >= acknowledged && value.deposits <= tried))
       this.#stage.violate("history", `${id} has ${value.deposits} deposits, not ${acknowledged} to ${tried}`);
     return value;
   }
 
-  async #call(id: NodeId, act: (member: RegistersHandle) => unknown): Promise<{ value?; error?: Error }> {
+  async #call<Value>(
+    id: NodeId,
+    act: (member: BankMember) => Promise<Value>,
+  ): Promise<{ value?: Value; error?: Error }> {
     const world = this.#world;
     await world.until(() => world.node(id) !== undefined || this.#stops.has(id) || !world.isUp(id), 10_000);
     if (world.node(id) === undefined) return { error: new Error("not started") };
     try {
       return { value: await world.call(id, act) };
-    } catch (error) {
+    } catch (thrown) {
+      const error = thrown as Error;
       if (!this.#isMistake && refusals.includes(error.name))
         this.#stage.violate("refused", `${id} has refused a call: ${error}`);
       return { error };

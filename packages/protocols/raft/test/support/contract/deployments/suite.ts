@@ -1,15 +1,14 @@
 import type { NodeId } from "@coterie/host";
 import type { Suite } from "@coterie/simulation";
-import type { RegistersHandle } from "../calls.ts";
 import type { Tried } from "../consensus-suites.ts";
-import { allowed, mistakes } from "./changes.ts";
+import { allowed, type BankMember, mistakes } from "./changes.ts";
 import { DeploymentRun } from "./run.ts";
 
 /**
  * Two releases of a program take turns, with kills, closes and snapshots. A change that docs/changing.md allows must stop no
  * member. After a mistake, members must not go on giving different answers.
  */
-export function deploymentsSuite(tried: Tried<RegistersHandle>): Suite<RegistersHandle, never> {
+export function deploymentsSuite(tried: Tried): Suite<BankMember, never> {
   /** By the list of nodes, which all processes of a world share. */
   const runs = new WeakMap<readonly NodeId[], DeploymentRun>();
   return {
