@@ -1,6 +1,6 @@
-import { type BankMember, deploymentsSuite } from "@coterie/raft/test/contract";
+import { type BankCommand, type BankMember, deploymentsSuite } from "@coterie/raft/test/contract";
 import type { Suite } from "@coterie/simulation";
 import { tried } from "./paxos.suite.ts";
 
 /** Paxos with each kind of change to a state machine, and with mistaken ones. */
-export const suite: Suite<BankMember, never> = deploymentsSuite(tried);
+export const suite: Suite<BankMember, BankCommand> = deploymentsSuite(tried);

@@ -12,7 +12,7 @@ export { type Call, meddled, type RegistersHandle, type RegistersMember } from "
 export * from "./contract/consensus-suites.ts";
 export { coreCases } from "./contract/cores/core-cases.ts";
 export { Losses, type TriedCore } from "./contract/cores/table.ts";
-export type { BankMember } from "./contract/deployments/changes.ts";
+export type { BankMember, Command as BankCommand } from "./contract/deployments/changes.ts";
 export { deploymentsSuite } from "./contract/deployments/suite.ts";
 export { type CreateGroups, type GroupsCall, GroupsNode, groupsSuite } from "./contract/groups-suite.ts";
 export { leaderInvariants } from "./contract/invariants.ts";

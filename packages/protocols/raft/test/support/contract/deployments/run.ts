@@ -1,6 +1,14 @@
 import { inspect, isDeepStrictEqual } from "node:util";
 import { type AllowUndefined, type Host, type NodeId, type Random, seededRandom } from "@coterie/host";
-import { type Plan, pick, type Release, type Stage, shuffle, type World } from "@coterie/simulation";
+import {
+  type Operation,
+  type Plan,
+  pick,
+  type Release,
+  type Stage,
+  shuffle,
+  type World,
+} from "@coterie/simulation";
 import type { ConsensusOptions } from "../../../../src/node/consensus-options.ts";
 import { smallJournal } from "../../small-journal.ts";
 import type { Tried } from "../consensus-suites.ts";
@@ -20,6 +28,8 @@ const show = (value: unknown): string => inspect(value, { depth: 9, breakLength:
 
 /** One run of `deploymentsSuite`. */
 export class DeploymentRun {
+  /** The proposals, for the report. */
+  readonly #history: Operation<Command>[];
   readonly #stage: Stage<BankMember>;
   readonly #world: World<BankMember>;
   readonly #random: Random;
@@ -36,9 +46,10 @@ export class DeploymentRun {
   readonly #deposits = { acknowledged: 0, tried: 0 };
   #nextCommand: "unused" | "perhaps used" | "used" = "unused";
 
-  constructor(stage: Stage<BankMember>, { seed, settings }: Plan) {
+  constructor(stage: Stage<BankMember>, { seed, settings }: Plan, history: Operation<Command>[]) {
     const name = String(settings!.change);
     this.#stage = stage;
+    this.#history = history;
     this.#world = stage.world;
     this.#random = seededRandom(`deployments ${seed}`);
     this.#change = allowed[name] ?? mistakes[name]!;
@@ -50,7 +61,8 @@ export class DeploymentRun {
     const release = this.#releaseOf(host.id);
     if (release === 2) this.#upgraded.add(host.id);
     // These warnings are expected, so only the report needs them. With the simulator's own function, they are also printed.
-    host.warn = host.warn.bind(host);
+    const warn = host.warn.bind(host);
+    host.warn = (text) => warn(text);
     const stopped = (error: Error): void => {
       this.#stops.set(host.id, error);
       const isTooOld = error.name === "NewerDataError" && release === 1 && this.#nextCommand !== "unused";
@@ -150,7 +162,17 @@ export class DeploymentRun {
     if (op === "deposit") this.#deposits.tried++;
     if (op === "next" && before === "unused") this.#nextCommand = "perhaps used";
     const account = pick(this.#random, ["ada", "bob", "eve"]);
-    const { error } = await this.#call(id, (member) => this.#send(member, { op, account }));
+    const begun = {
+      process: String(this.#history.length),
+      input: { op, account },
+      invokedAt: this.#world.now,
+    };
+    const { value: output, error } = await this.#call(id, (member) => this.#send(member, begun.input));
+    this.#history.push(
+      error
+        ? { ...begun, outcome: "unknown" }
+        : { ...begun, outcome: "ok", completedAt: this.#world.now, output },
+    );
     if (op === "deposit" && !error) this.#deposits.acknowledged++;
     if (op !== "next") return;
     if (error?.name === "MembersBehindError") this.#nextCommand = before;
