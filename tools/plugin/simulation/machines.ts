@@ -294,8 +294,10 @@ export class Machines {
 
   /** Which group of this name a node opens. Undefined if it has just learned of a drop, and is about to stop. */
   async #knownOn(host: Host, name: string): Promise<Known | undefined> {
-    const stored = JSON.parse(new TextDecoder().decode(await readAtomicFile(host.disk, "stack/groups")));
-    const { drops = 0, chosen } = new Map<string, { drops?: number; chosen?: unknown }>(stored).get(name)!;
+    const file = await readAtomicFile(host.disk, "stack/groups");
+    const stored = file ? JSON.parse(new TextDecoder().decode(file)) : [];
+    const { drops = 0, chosen } =
+      new Map<string, { drops?: number; chosen?: unknown }>(stored).get(name) ?? {};
     return drops > 0 && !chosen ? undefined : this.#known(name, drops);
   }
 

@@ -35,11 +35,11 @@ export const planted: readonly PlantedBug[] = [
     "const { founders, isFounding } = this.#roster;\nif (!isFounding) await this.learn(group, this.#roster.members().map((id) => ({ id })));",
   ),
   bug(
-    "removed-voter-stays",
-    "leaves a removed node in a group that has missed the removal",
-    "groups/open-groups.ts",
-    "leader === host.id && removed !== undefined",
-    "false",
+    "removal-misses-a-group",
+    "removes a node while the release lacks a group",
+    "membership.ts",
+    "checkRunsAllGroups(pieces, leaving);",
+    "",
   ),
   bug(
     "joins-without-a-group",

@@ -314,6 +314,15 @@ test("a part that fails after the start stops alone, with its groups and hooks",
   t.is(seen.n1.group.closings, 1);
 });
 
+test("a group's leader removes a voter whose removal the group has missed", async (t) => {
+  const removed = [];
+  const group = { ...fakeGroup(), removeVoter: async (id) => void removed.push(id) };
+  const { world } = await program(({ id }) => (id === "n1" ? { first: withGroup("first", group) } : base()));
+  await world.call("n2", (stack) => stack.remove("n3"));
+  await world.runFor(4_000);
+  t.deepEqual([...new Set(removed)], ["n3"]);
+});
+
 test("a part that fails while a later one opens fails the start", async (t) => {
   const { world, start } = await program();
   const group = fakeGroup();
