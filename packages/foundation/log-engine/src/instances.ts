@@ -1,5 +1,8 @@
 // An instance of a state machine has one state, so it serves one member or follower at a time.
 
+/** The key under which a wrapper of a state machine has the instance. */
+export const wrapped: unique symbol = Symbol("wrapped");
+
 const users: WeakMap<object, { readonly name: string; readonly failed: AbortSignal }> = new WeakMap();
 
 /**
@@ -7,12 +10,12 @@ const users: WeakMap<object, { readonly name: string; readonly failed: AbortSign
  * `name` may take the instance over. Throws `Refusal`.
  */
 export function reserveInstance(
-  machine: { readonly wrapped?: object },
+  machine: { readonly [wrapped]?: object },
   name: string,
   failed: AbortSignal,
   Refusal: new (message: string) => Error,
 ): () => void {
-  const instance = machine.wrapped ?? machine;
+  const instance = machine[wrapped] ?? machine;
   const first = users.get(instance);
   if (first !== undefined && first.name !== name && !first.failed.aborted)
     throw new Refusal(

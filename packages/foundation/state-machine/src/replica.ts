@@ -94,7 +94,10 @@ export class Replica<Command, Result, Query, Answer> {
 
   /** Whether a state on disk says that it has no data. */
   get isEmpty(): boolean {
-    return this.#machine.isOnDisk === true && unlessPromise("isEmpty", this.#machine.isEmpty?.()) === true;
+    const machine = this.#machine;
+    // A class may have a property of this name with a meaning of its own.
+    if (!machine.isOnDisk || typeof machine.isEmpty !== "function") return false;
+    return unlessPromise("isEmpty", machine.isEmpty()) === true;
   }
 
   /** Returns a state on disk to its initial state, without sessions. */

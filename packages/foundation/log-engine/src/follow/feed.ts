@@ -7,6 +7,7 @@ import {
 } from "@coterie/state-machine";
 import { beginSnapshot, isResultFailure, isThenable } from "@coterie/state-machine/internal";
 import type { FollowedCommand } from "../gen/follow.ts";
+import { wrapped } from "../instances.ts";
 import type { ReplicatedLog } from "../replicated-log.ts";
 
 /**
@@ -89,7 +90,7 @@ export class Feed<Command, Result, Query, Answer> {
           return !this.#isWithin;
         },
       }),
-      ...{ wrapped: inner },
+      ...{ [wrapped]: inner },
       readsVersion: inner.readsVersion ?? inner.version ?? 0,
       ...(inner.versionOf && { versionOf: (command) => inner.versionOf!(command) }),
       ...(inner.urgencyOf && { urgencyOf: (command) => inner.urgencyOf!(command) }),
@@ -149,7 +150,7 @@ export class Feed<Command, Result, Query, Answer> {
       ...(inner.path !== undefined && { path: inner.path }),
       open: (damaged) => inner.open(damaged),
       ...(inner.verify && { verify: () => inner.verify!() }),
-      ...(inner.isEmpty && { isEmpty: () => inner.isEmpty!() }),
+      ...(typeof inner.isEmpty === "function" && { isEmpty: () => inner.isEmpty!() }),
       suspend: () => {
         this.#answerCopies();
         inner.suspend?.();

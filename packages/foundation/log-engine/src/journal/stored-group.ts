@@ -31,6 +31,8 @@ export async function inStoredGroup<Answer>(
   await using journal = await open(disk, {
     folder: `${name}/${group}/journal`,
     identity: `${name}/${group}`,
+    // The folder may be a running node's backup. The host finds that out at the next start, which checks an original's extent.
+    extent: "none",
     replay: (bytes) => {
       const record = JournalRecord.decode(bytes);
       if (record.record?.$case === "bootstrap") bootstrap = record.record.value;

@@ -47,7 +47,7 @@ test("isMember may return a truthy value, but no promise", async (t) => {
 
 test("an instance serves one member or follower at a time", (t) =>
   onHost(async (host) => {
-    const stateMachine = instance();
+    const stateMachine = Object.assign(instance(), { wrapped: false });
     const refusal = {
       name: "OptionError",
       message: /group g on n1 and the .* h on n1 have the same instance/,
