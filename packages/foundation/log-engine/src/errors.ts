@@ -283,7 +283,7 @@ export class ChangedReplayError extends GroupError {
   readonly token: string;
   constructor(group: string, index: number, token: string) {
     super(
-      `The commands of group ${group} up to entry ${index} now give another state than before the restart, which would change acknowledged results. This member has stopped, and its data is unchanged. If you have edited apply, let it treat existing commands as before, and add a new command for the new behavior; see docs/changing.md of @coterie/raft. Otherwise, check that apply uses neither Date.now() (use at.time) nor Math.random(), and that no query changes the state. To go on with the other state, start once with the environment variable COTERIE_ACCEPT_REPLAY=${token}, or with that value as the option acceptReplay. It covers all groups of this node. During development, set it to always, or delete the data folder.`,
+      `The commands of group ${group} up to entry ${index} now give another state than before the restart, which would change acknowledged results. This member has stopped, and its data is unchanged. If you have edited apply, let it treat existing commands as before, and add a new command for the new behavior; see docs/changing.md of @coterie/raft. Otherwise, check that apply uses neither Date.now() (use at.time) nor Math.random(), and that no query changes the state. To go on with the other state, stop all members, and start each once with the environment variable COTERIE_ACCEPT_REPLAY=${token}, or with that value as the option acceptReplay. It covers all groups of this node. During development, set it to always, or delete the data folder.`,
     );
     this.token = token;
   }

@@ -49,7 +49,8 @@ export interface LogOptions<Command, Result, Query, Answer> {
   /** Members compare a program's own `digest` after this many entries, and every few seconds. Default: 1,024. */
   readonly digestEntries?: number;
   /**
-   * With `warn`, members whose states differ only warn, and keep giving different answers. Default: a minority takes the majority's
+   * With `warn`, members whose states differ only warn, and keep giving different answers. So does a changed replay, if
+   * queries may be its cause. Default: a minority takes the majority's
    * state, and without a majority, calls fail.
    */
   readonly divergence?: "warn" | undefined;

@@ -6,6 +6,8 @@ export interface StateDigest {
   readonly replayScheme: string;
   /** False for a sample, which may miss a difference. */
   readonly isWhole: boolean;
+  /** Whether an object had too many keys to list them. */
+  readonly skipsObjects?: boolean | undefined;
   readonly parts: DigestPart[];
 }
 

@@ -55,13 +55,19 @@ export function* digestOf(
     for (const ignored of variantsOf(place)) {
       const hash = new StateHash(sample, ancestors);
       hashes.push(yield* hash.of(value, ignored, budget));
-      if (hashes.length === 1) unlisted += hash.unlisted;
+      if (hashes.length === 1 && hash.unlisted > 0) unlisted += (mix(path, hash.unlisted) >>> 0) + 1;
     }
   }
   const kind = `${hashFormat} ${sample ? "sample" : "all"} ${unlisted}`;
   // Another release may decode the same command with other defaults, which select another sample.
   const selection = textHash([...(sample?.keys ?? [])].join());
-  return { scheme: `${kind} ${release}`, replayScheme: `${kind} ${selection}`, isWhole: !sample, parts };
+  return {
+    scheme: `${kind} ${release}`,
+    replayScheme: `${kind} ${selection}`,
+    isWhole: !sample,
+    skipsObjects: unlisted > 0,
+    parts,
+  };
 }
 
 function below({ value, path, ancestors, own, foreign, added }: Place, key: string): Place {

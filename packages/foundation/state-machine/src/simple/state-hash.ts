@@ -65,7 +65,10 @@ interface Picked {
  * nor on which objects are shared, because a restore can change both.
  */
 export class StateHash {
-  /** The number of objects whose keys were not listed. It depends on a member's past, and hashes are comparable only if it is equal. */
+  /**
+   * A hash of the places of the objects whose keys were not listed, or 0. They depend on a member's past, and hashes are comparable
+   * only if it is equal.
+   */
   unlisted = 0;
   readonly #seed: number;
   readonly #keys: Sample["keys"];
@@ -85,7 +88,7 @@ export class StateHash {
   /** Leaves out the leaves of `ignored`. */
   *of(value: unknown, ignored: Fields | undefined, budget: number): Generator<void, number> {
     // A chain of references would exceed the call stack.
-    const visits = [this.#visit(value, ignored, budget)];
+    const visits = [this.#visit(value, ignored, budget, 0)];
     let hash = 0;
     while (visits.length > 0) {
       const next = visits.at(-1)!.next(hash);
@@ -98,7 +101,7 @@ export class StateHash {
     return hash;
   }
 
-  *#visit(value: unknown, ignored: Fields | undefined, budget: number): Visit {
+  *#visit(value: unknown, ignored: Fields | undefined, budget: number, place: number): Visit {
     const short = shortHash(value);
     if (short !== undefined) return short;
     if (typeof value === "string" || ArrayBuffer.isView(value))
@@ -112,7 +115,7 @@ export class StateHash {
     const began = this.#work;
     const isObject = isPlain(value);
     const { size, count, entries } = isObject
-      ? this.#fields(value, budget, ignored)
+      ? this.#fields(value, budget, ignored, place)
       : this.#items(value, tag, budget);
     const share = (budget - 1) / count;
     let hash = mix(textHash(tag), size);
@@ -120,9 +123,10 @@ export class StateHash {
     else this.#path.push(value);
     for (const [key, item] of entries) {
       if (this.#isStepOver()) yield;
+      const ofKey = shortHash(key) ?? (yield this.#visit(key, undefined, share / 2, place));
       const one = mix(
-        shortHash(key) ?? (yield this.#visit(key, undefined, share / 2)),
-        shortHash(item) ?? (yield this.#visit(item, ignored?.get(key as string), share)),
+        ofKey,
+        shortHash(item) ?? (yield this.#visit(item, ignored?.get(key as string), share, mix(place, ofKey))),
       );
       hash = isObject ? (hash + one) | 0 : mix(hash, one);
     }
@@ -149,13 +153,18 @@ export class StateHash {
     return hash;
   }
 
-  #fields(object: Record<string, unknown>, budget: number, ignored: Fields | undefined): Picked {
+  #fields(
+    object: Record<string, unknown>,
+    budget: number,
+    ignored: Fields | undefined,
+    place: number,
+  ): Picked {
     const listed = listedKeys(object, budget);
     const isListed = listed !== undefined;
     const counts = (key: string): boolean => ignored?.get(key)?.size !== 0;
     let keys = isListed ? listed.filter(counts) : [];
     const size = keys.length;
-    if (!isListed) this.unlisted++;
+    if (!isListed) this.unlisted += (place >>> 0) + 1;
     if (!isListed || (budget !== all && size > picksMax)) {
       const stride = Math.ceil(size / picksMax);
       keys = [

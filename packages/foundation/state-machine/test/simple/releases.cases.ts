@@ -101,6 +101,18 @@ test("a replay by another release agrees if it only adds fields, and differs if 
     }
 });
 
+test("digests are not compared if their members have skipped other objects, and say that they have", (t) => {
+  const large = Object.fromEntries(Array.from({ length: 5_000 }, (_, i) => [i, i]));
+  const digests = ["one", "other"].map((key) => {
+    const machine = release({ one: {}, other: {} });
+    machine.apply((state) => Object.assign(state[key], large), at);
+    digestOf(machine, 7);
+    machine.apply((state) => Object.keys(large).map((name) => delete state[key][name]), at);
+    return digestOf(machine, 7);
+  });
+  t.deepEqual([digests[0].skipsObjects, digests[0].scheme === digests[1].scheme], [true, false]);
+});
+
 test("states differ if each has properties that the other lacks", (t) => {
   const digests = ["one", "other"].map((key) => {
     const machine = release({ count: 0 });

@@ -107,6 +107,22 @@ export function testDigests(name, create) {
     }
   });
 
+  scene(
+    "a query may change the state with divergence: warn, and a digest may fail on the first state",
+    async (t) => {
+      const query = (state) => ++state.balance;
+      const digest = (state) => state.balance || state.missing.length;
+      for (const options of [{ query, divergence: "warn" }, { digest }]) {
+        const { deposit, read, restart, failures, world } = banks(create, ["a"], options);
+        await read("a");
+        await world.runFor(2_000);
+        await deposit();
+        await restart("a");
+        t.deepEqual([failures, world.failures, typeof (await read("a"))], [[], [], "number"]);
+      }
+    },
+  );
+
   scene("a member that differs from the majority takes its state", async (t) => {
     const { deposit, balances, world } = banks(create, abc, { extra: (id) => Number(id === "b") });
     await deposit();

@@ -16,6 +16,9 @@ export interface Verdict {
   readonly majority?: readonly NodeId[];
 }
 
+/** Whether a digest would show any difference. */
+export const isComplete = ({ isWhole, skipsObjects }: Digest): boolean => isWhole && !skipsObjects;
+
 const keptMax = 8;
 
 /** The latest digests of each member, including this one. */

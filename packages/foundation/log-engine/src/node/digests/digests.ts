@@ -5,7 +5,7 @@ import { type Digest, type DigestReport, type Entry, EntryKind, FirstEntry } fro
 import { warnOfMachine } from "../../warn.ts";
 import type { Applier } from "../applying/applier.ts";
 import type { OpenedLog } from "../open.ts";
-import { Comparison, type Verdict } from "./comparison.ts";
+import { Comparison, isComplete, type Verdict } from "./comparison.ts";
 import { causes, Doubt } from "./doubt.ts";
 import { Hashing } from "./hashing.ts";
 import { ReplayCheck } from "./replay-check.ts";
@@ -28,6 +28,7 @@ export interface DigestsParts {
 const hourMs = 3_600_000;
 /** A member that diverges more often in an hour waits, because a further repair would hardly last. */
 const repairsMax = 3;
+const watchEveryMs = 100;
 
 /**
  * Compares a member's state with the other members' states, and with its own from before a restart. A member that differs from
@@ -48,6 +49,8 @@ export class Digests {
   #rightAt = 0;
   #repairedAt: readonly number[] = [];
   #warnedAt = Number.NEGATIVE_INFINITY;
+  #watched = { index: 0, at: Number.NEGATIVE_INFINITY };
+  #queriesChangeState = false;
   #isStopped = false;
 
   constructor(opened: OpenedLog, parts: DigestsParts) {
@@ -91,7 +94,7 @@ export class Digests {
     else if (index === 1 && kind === EntryKind.NOOP && FirstEntry.decode(data).enforcesDigests)
       this.#stored.enforce();
     if (this.#isStopped || this.replay.isPending) return;
-    if (this.#hasOwnDigest && index % this.#opened.limits.digestEntries === 0) this.#hashing.now({});
+    if (this.#hasOwnDigest && index % this.#opened.limits.digestEntries === 0) this.#hashing.due();
     else if (kind === EntryKind.COMMAND && this.#isSampled) this.#hashing.applied(entry);
   }
 
@@ -104,11 +107,19 @@ export class Digests {
     if (this.#isSampled) this.#hashing.soon();
   }
 
-  /** Called before each query. */
-  queried(): void {
-    if (this.#hashing.hasAnswered) return;
+  /** Runs a query. Until differences are enforced, it sometimes checks that the query leaves the state alone. */
+  query<Answer>(run: () => Answer): Answer {
+    const isFirst = !this.#hashing.hasAnswered;
     this.#hashing.hasAnswered = true;
-    if (!this.#stored.isEnforced) this.changed();
+    if (this.#stored.isEnforced || this.#queriesChangeState || !this.#isTrusting) return run();
+    if (isFirst) this.changed();
+    const { index } = this.#parts.applier.position;
+    const now = this.#opened.host.clock.now();
+    if (index === this.#watched.index || now < this.#watched.at + watchEveryMs) return run();
+    this.#watched = { index, at: now };
+    const [before, answer, after] = [this.#hashing.quick(), run(), this.#hashing.quick()];
+    this.#queriesChangeState = before !== undefined && after !== undefined && !digestsAgree(before, after);
+    return answer;
   }
 
   /** Called when the state is about to be replaced, so that its digests no longer count. */
@@ -142,11 +153,10 @@ export class Digests {
     this.#judge(own, true);
   }
 
-  /** Before 2.0, a query could sort or cache in the state without harm. So only an agreement after a query counts. */
+  /** Before 2.0, a query could sort or cache in the state without harm. So only an agreement after harmless queries counts. */
   #noteAgreement(own: Digest, other: Digest | undefined): void {
-    const hasAgreed =
-      other !== undefined && (own.followsQuery || other.followsQuery) && digestsAgree(own, other);
-    if (hasAgreed && this.#isTrusting) this.#stored.enforce();
+    const hasAgreed = other !== undefined && own.followsQuery && digestsAgree(own, other);
+    if (hasAgreed && this.#isTrusting && !this.#queriesChangeState) this.#stored.enforce();
   }
 
   #send(to: NodeId, digest: Digest, more?: Partial<DigestReport>): void {
@@ -196,7 +206,7 @@ export class Digests {
     const { type, equal, differing, majority } = verdict;
     if (differing.length === 0)
       for (const id of equal) this.#noteAgreement(own, this.#comparison.find(id, own));
-    if (type === "right" && own.isWhole) this.#rightAt = own.index;
+    if (type === "right" && isComplete(own)) this.#rightAt = own.index;
     if (type === "right") this.doubt.settle(own);
     if (differing.length === 0) return type;
     if (isNews || majority) differs(own.index, majority ?? differing);

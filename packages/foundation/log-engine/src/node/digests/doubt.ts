@@ -2,7 +2,7 @@ import { type Cancel, type NodeId, type Wait, Waiting } from "@coterie/host";
 import type { Digest } from "../../gen/log.ts";
 import { inGroup } from "../../protocol.ts";
 import type { OpenedLog } from "../open.ts";
-import type { Verdict } from "./comparison.ts";
+import { isComplete, type Verdict } from "./comparison.ts";
 import type { StoredDigests } from "./stored-digests.ts";
 
 export interface DoubtParts {
@@ -67,7 +67,7 @@ export class Doubt {
     const others = members.length > 0 ? members.join(", ") : "another member";
     const wayOut = majority
       ? "It has fetched their state three times within an hour, and does so again after that hour or a restart."
-      : "No state is known to have a majority, so start any voter that is down. If the states still differ, call chooseState() on the member whose state the others must take. exportSnapshot() saves a member's state first. Without those calls, restart a follower with an empty folder, so that it takes the leader's state.";
+      : "No state is known to have a majority, so start any voter that is down. If the states still differ, call chooseState() on the member whose state the others must take. exportSnapshot() saves a member's state first. If one machine's hardware is the cause, restart that member with an empty folder instead.";
     const text = `After entry ${index}, the state of group ${options.group} on ${host.id} differs from that of ${others}, so this member refuses calls. ${wayOut} ${causes}`;
     return new protocol.errors.DivergedError(options.group, index, members, text);
   }
@@ -88,7 +88,7 @@ export class Doubt {
     const known = this.#difference;
     if (!known || own.index < known.index) return;
     const isAnswer = own.index > known.index || own.scheme === known.own?.scheme;
-    if (own.isWhole || (isAnswer && !known.isCertain)) this.end();
+    if (isComplete(own) || (isAnswer && !known.isCertain)) this.end();
   }
 
   /** Called when the state is replaced by one that may have no majority yet. */

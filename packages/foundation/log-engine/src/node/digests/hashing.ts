@@ -45,17 +45,23 @@ export class Hashing {
   }
 
   /** The steps to a digest of the state at the applier's position. They end with undefined if there is none. */
-  *steps(request: DigestRequest): Generator<void, Digest | undefined> {
+  *steps(request: DigestRequest, isDue = false): Generator<void, Digest | undefined> {
     const { applier, replica } = this.#parts;
     const [position, followsQuery] = [positionOf(applier.position), this.hasAnswered];
     const steps = replica.defaultDigest?.(request);
-    const digest = steps ? yield* withoutErrors(steps) : this.#programsDigest();
+    const digest = steps ? yield* withoutErrors(steps) : this.#programsDigest(isDue);
     return digest && { ...position, followsQuery, ...digest };
   }
 
-  #programsDigest(): StateDigest | undefined {
+  #programsDigest(isDue: boolean): StateDigest | undefined {
     const { replica, initialFields } = this.#parts;
-    const text = replica.digest();
+    let text: string | undefined;
+    try {
+      text = replica.digest();
+    } catch (error) {
+      // A digest need not work on the first states, such as an empty list.
+      if (isDue) throw error;
+    }
     if (text === undefined) return undefined;
     // Another release may have another digest of a correct state.
     const scheme = `own ${replica.version}`;
@@ -75,12 +81,27 @@ export class Hashing {
     this.now({ sampleAt: index });
   }
 
+  /** Called after every `digestEntries` entries. Throws the errors of a program's own `digest`. */
+  due(): void {
+    if (this.#parts.isWanted()) this.#step(this.steps({}, true));
+  }
+
   /** Returns false if the digest would take more steps. */
   now(request: DigestRequest, stepsMax: number = Number.POSITIVE_INFINITY): boolean {
     if (!this.#parts.isWanted()) return true;
     const steps = this.steps(request);
     for (let count = 0; count < stepsMax; count++) if (this.#step(steps)) return true;
     return false;
+  }
+
+  /** A digest that takes about a millisecond, if there is one. */
+  quick(): Digest | undefined {
+    const requests = [{ sampleAt: this.#parts.applier.position.index }, {}];
+    for (const request of requests) {
+      const next = this.steps(request).next();
+      if (next.done && next.value) return next.value;
+    }
+    return undefined;
   }
 
   /** Called when the member closes, between two entries. */

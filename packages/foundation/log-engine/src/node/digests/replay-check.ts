@@ -87,13 +87,14 @@ export class ReplayCheck {
     const { group, acceptReplay = host.acceptsReplay } = options;
     // A time accepts the digests of all groups up to then, and no later ones.
     const isAccepted = acceptReplay === "always" || Date.parse(acceptReplay ?? "") >= stored.wallMs;
-    if (!isAccepted && (stored.isEnforced || !followsQuery)) {
+    const mayBeOfQuery = followsQuery && (!stored.isEnforced || options.divergence === "warn");
+    if (!isAccepted && !mayBeOfQuery) {
       const token = new Date(Math.ceil(Math.max(host.clock.wall(), stored.wallMs))).toISOString();
       return fail(new ChangedReplayError(group, index, token));
     }
     const why = isAccepted
       ? "as acceptReplay allows"
-      : "because its queries may have changed the state before 2.0. Check that neither a query nor a release does that";
+      : "because its queries may have changed the state. Check that neither a query nor a release does that";
     if (!this.#hasChanged)
       warnOfMachine(
         host,

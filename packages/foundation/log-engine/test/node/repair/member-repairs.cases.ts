@@ -241,14 +241,17 @@ test("in a group from before 2.0 whose states have never agreed, each member war
   }
 });
 
-test("once the states of such a group have agreed after a query, a difference makes calls fail", async (t) => {
-  for (const isQueried of [false, true]) {
+test("once the states of such a group have agreed after harmless queries, a difference makes calls fail", async (t) => {
+  for (const query of ["none", "harmless", "changing"]) {
     const group = await Group.of("ab", { digestEntries: 1 });
-    if (isQueried) await group.result(group.a.node.read(null));
+    await group.write("w");
+    if (query === "changing")
+      for (const { machine } of group.members) machine.query = () => (machine.text += "!");
+    if (query !== "none") for (const { node } of group.members) await group.result(node.read(null));
     await group.write("x");
     group.b.machine.text = "(other)";
     await group.write("y");
-    t.is(group.a.node.status().isDiverged ?? false, isQueried);
+    t.is(group.a.node.status().isDiverged ?? false, query === "harmless");
     await group.close();
   }
 });
