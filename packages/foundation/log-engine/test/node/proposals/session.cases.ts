@@ -223,7 +223,10 @@ test("a retry without an effect leaves the outcome of the first call open", asyn
     proposed.shift()!.end(first);
     await settled();
     proposed.shift()!.end(second);
-    const failure = t.throwsAsync(call, name === second.name ? { instanceOf: second.constructor } : undefined);
+    const failure = t.throwsAsync(
+      call,
+      name === second.name ? { instanceOf: second.constructor } : undefined,
+    );
     await settled();
     log.advance(10);
     t.like(await failure, { name, mayCommit });
