@@ -90,7 +90,10 @@ test("a file that is trimmed during a read counts as trimmed, whichever copy of 
   t.teardown(() => journal[Symbol.asyncDispose]());
   const position = await journal.append([record(0, 100)]);
   const next = await journal.roll!();
+  const open = disk.open.bind(disk);
   disk.open = async () => {
+    // The trim opens the file of the extent.
+    disk.open = open;
     await journal.trim(next);
     throw Object.assign(new Error("it is gone"), { code: "FILE_NOT_FOUND" });
   };

@@ -531,9 +531,9 @@ export function testFolderRules(name, Core) {
       [{}, short],
       [{}, { leaseReads: false }],
     ]) {
-      const cores = coresOf();
-      for (const id of "bc") cores.replaceDisk(id, { ...before });
-      cores.start().put("a", "1").run(100);
+      const cores = group();
+      for (const id of "bc") cores.restartWith(id, before);
+      cores.run(1_500).put("a", "1");
       const hasLease = () => cores.get("a").core.leaseIndex(cores.now) !== undefined;
       t.is(hasLease(), before.leaseReads !== false);
       cores.filter = (e) => (e.from === "a" || e.to === "a" ? undefined : e);

@@ -155,7 +155,7 @@ test("a stopping node fails its calls, reads the answers of paused clients, and 
   t.false(client.socket.writable);
   client.socket.destroy();
   await stopping;
-  t.deepEqual(await Promise.all(calls), ["StoppedError", "StoppedError"]);
+  t.deepEqual(await Promise.all(calls), Array(2).fill("StoppedError, may commit"));
   dropProposals(node);
   await node.pass(0);
   await node.pass(500);
