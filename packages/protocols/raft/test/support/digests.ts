@@ -146,6 +146,32 @@ export function testDigests(name, create) {
     t.deepEqual([await deposit(), await balances()], [202, [202, 202, 202]]);
   });
 
+  test(`${name}: a difference in an object that is too large to list lasts until the leader's state is chosen [slow]`, async (t) => {
+    const machineOf = ({ id }) =>
+      stateMachine({
+        initial: { rows: {} },
+        apply(state, key) {
+          if (key === "fill") for (let i = 0; i < 51_000; i++) state.rows[`k${i}`] = 0;
+          else state.rows[key] = id;
+        },
+        query: (state) => state.rows.book,
+      });
+    const start = (host) => create(host, { group: "g", voters: abc, stateMachine: machineOf(host) });
+    const world = new World({ seed: 1, nodes: abc, machines: { health: true }, start });
+    for (const key of ["fill", "book"]) {
+      await world.call("a", (member) => member.propose(key));
+      await world.runFor(10_000);
+    }
+    await t.throwsAsync(
+      world.call("a", (member) => member.read(null)),
+      { name: "DivergedError" },
+    );
+    const { leader } = world.node("a").status();
+    await world.call(leader, (member) => member.chooseState());
+    await world.runFor(10_000);
+    for (const id of abc) t.is(await world.call(id, (member) => member.read(null)), leader);
+  });
+
   scene("two members that differ refuse calls until the third decides", async (t) => {
     const { deposit, balances, read, world } = banks(create, abc, { extra: (id) => Number(id === "b") });
     await world.runFor(2_000);

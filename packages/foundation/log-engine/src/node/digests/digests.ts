@@ -28,7 +28,8 @@ export interface DigestsParts {
 const hourMs = 3_600_000;
 /** A member that diverges more often in an hour waits, because a further repair would hardly last. */
 const repairsMax = 3;
-const watchEveryMs = 100;
+/** Until differences are enforced, this many queries are checked for changes to the state, at most this often. */
+const [watchesMax, watchEveryMs] = [20, 100];
 
 /**
  * Compares a member's state with the other members' states, and with its own from before a restart. A member that differs from
@@ -45,11 +46,11 @@ export class Digests {
   readonly #isTrusting: boolean;
   readonly #hasOwnDigest: boolean;
   #lastCommand = 0;
-  /** Verdicts before this index are outdated, because the whole state was right there. */
+  /** Verdicts before this index are outdated, because the state was right there. */
   #rightAt = 0;
   #repairedAt: readonly number[] = [];
   #warnedAt = Number.NEGATIVE_INFINITY;
-  #watched = { index: 0, at: Number.NEGATIVE_INFINITY };
+  #watched = { count: 0, index: 0, at: Number.NEGATIVE_INFINITY };
   #queriesChangeState = false;
   #isStopped = false;
 
@@ -115,8 +116,9 @@ export class Digests {
     if (isFirst) this.changed();
     const { index } = this.#parts.applier.position;
     const now = this.#opened.host.clock.now();
-    if (index === this.#watched.index || now < this.#watched.at + watchEveryMs) return run();
-    this.#watched = { index, at: now };
+    const { count, index: last, at } = this.#watched;
+    if (count === watchesMax || index === last || now < at + watchEveryMs) return run();
+    this.#watched = { count: count + 1, index, at: now };
     const [before, answer, after] = [this.#hashing.quick(), run(), this.#hashing.quick()];
     this.#queriesChangeState = before !== undefined && after !== undefined && !digestsAgree(before, after);
     return answer;
@@ -207,7 +209,8 @@ export class Digests {
     if (differing.length === 0)
       for (const id of equal) this.#noteAgreement(own, this.#comparison.find(id, own));
     if (type === "right" && isComplete(own)) this.#rightAt = own.index;
-    if (type === "right") this.doubt.settle(own);
+    // The reports that have raised the doubt may be of states that no longer exist.
+    if (type === "right" && this.doubt.settle(own)) this.#rightAt = own.index + 1;
     if (differing.length === 0) return type;
     if (isNews || majority) differs(own.index, majority ?? differing);
     // A program's own digest has always led to a repair.

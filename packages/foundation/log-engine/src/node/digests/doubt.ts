@@ -83,12 +83,13 @@ export class Doubt {
     this.#askLater();
   }
 
-  /** Called when most voters have the state that `own` describes. */
-  settle(own: Digest): void {
+  /** Called when most voters have the state that `own` describes. Returns whether that ends a doubt. */
+  settle(own: Digest): boolean {
     const known = this.#difference;
-    if (!known || own.index < known.index) return;
-    const isAnswer = own.index > known.index || own.scheme === known.own?.scheme;
+    if (!known || own.index < known.index) return false;
+    const isAnswer = own.isWhole || own.index > known.index || own.scheme === known.own?.scheme;
     if (isComplete(own) || (isAnswer && !known.isCertain)) this.end();
+    return this.#difference === undefined;
   }
 
   /** Called when the state is replaced by one that may have no majority yet. */
