@@ -2,6 +2,9 @@ import { OptionError } from "./errors.ts";
 
 type Reviver = (key: string, value: unknown, context?: { readonly source?: string }) => unknown;
 
+/** `JSON.stringify` could not write a much deeper value again. */
+const depthMax = 1_000;
+
 /**
  * Like `JSON.parse`, but throws `OptionError` instead of changing an integer or dropping a repeated key. A reviver gets the digits
  * of each number, and then decides about the numbers itself. Throws `SyntaxError` if the text is not JSON.
@@ -9,11 +12,15 @@ type Reviver = (key: string, value: unknown, context?: { readonly source?: strin
 export function parseExactJson(text: string, reviver?: Reviver): unknown {
   const value: unknown = JSON.parse(text, reviver);
   // The text is valid, so the pattern can skip all other tokens.
-  const tokens = /["{}:]|-?\d[\d.eE+-]*/g;
+  const tokens = /["{}[\]:]|-?\d[\d.eE+-]*/g;
   const keysOfOpenObjects: Set<string>[] = [];
-  let quoted = "";
+  let [quoted, depth] = ["", 0];
   for (let match = tokens.exec(text); match; match = tokens.exec(text)) {
     const [token] = match;
+    if (token === "{" || token === "[") depth++;
+    else if (token === "}" || token === "]") depth--;
+    if (depth > depthMax) throw new OptionError(`The JSON is nested more than ${depthMax} levels deep.`);
+    if (token === "[" || token === "]") continue;
     if (token === '"') {
       tokens.lastIndex = endOfString(text, match.index);
       quoted = text.slice(match.index, tokens.lastIndex);
