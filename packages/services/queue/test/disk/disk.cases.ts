@@ -238,6 +238,8 @@ test("members in memory and on disk form a group, which repairs a damaged file [
   const { start, stop, fileOf } = await members(t, ["a", "b", "c"]);
   const a = await start("a", true);
   const b = await start("b", false);
+  await (await start("c", true)).log.barrier();
+  await stop("c");
   await fill(a, 0, 50);
   t.deepEqual(await bodiesIn(await start("c", true)), bodiesUpTo(50));
   await stop("c");

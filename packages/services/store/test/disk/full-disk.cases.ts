@@ -92,8 +92,8 @@ test("a node without room for a snapshot catches up once the others have deleted
 });
 
 test("a node whose own data has filled its disk replaces it once the others have deleted data [slow]", async (t) => {
-  // A known fault: if the journal runs out of room too, as with seed 1, the node waits for free space instead.
-  const scene = await started(3, 2);
+  // A known fault: if the journal runs out of room too, as with seed 2, the node waits for free space instead.
+  const scene = await started(3);
   using world = scene.world;
   const { leader, follower } = scene;
   scene.leave(follower, 500_000);

@@ -5,7 +5,7 @@ import { began, codeOf, founders, together } from "../../support/nodes.ts";
 
 /** `d` runs the client, and its links stay fast. */
 async function begin() {
-  const nodes = await began("slow-followers1", [...founders, "d"]);
+  const nodes = await began("slow-followers2", [...founders, "d"]);
   await nodes.start("d", { seeds: together.seeds, founders: [] });
   await nodes.up("d");
   await nodes.world.runFor(5_000);
