@@ -41,28 +41,28 @@ function add(world: World<Node>, at: NodeId, names: readonly string[]): void {
 
 test("the policy assigns tasks, and another process becomes the controller when the first one dies [slow]", async (t) => {
   let asked = 0;
-  // Everything goes to n2, as long as it is there.
+  let favorite = "";
   const { world, begun } = group(() => ({
     choose(workers) {
       asked++;
-      return workers.find(({ name }) => name.endsWith("n2")) ?? workers[0];
+      return workers.find(({ name }) => name.endsWith(favorite)) ?? workers[0];
     },
   }));
   await world.until(() => leaderOf(world) !== undefined, 10_000);
   await world.runFor(3_000);
   const first = leaderOf(world)!;
-  const other = ids.find((id) => id !== first && id !== "n2")!;
+  const [other, last] = ids.filter((id) => id !== first);
+  favorite = last;
   const names = Array.from({ length: 8 }, (_, i) => `job ${i}`);
   add(world, other, names);
   await world.until(() => begun.length >= 4, 10_000);
-  t.deepEqual(new Set(begun.map(([, node]) => node)), new Set(["n2"]));
+  t.deepEqual(new Set(begun.map(([, node]) => node)), new Set([favorite]));
   const before = asked;
   world.crash(first);
   await world.until(() => names.every((name) => begun.some(([task]) => task === name)), 30_000);
   t.true(asked > before);
   t.not(leaderOf(world), first);
   // The dead one had no task, and the others kept theirs.
-  t.not(first, "n2");
   t.is(begun.length, names.length);
 });
 
