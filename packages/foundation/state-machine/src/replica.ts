@@ -182,6 +182,14 @@ export class Replica<Command, Result, Query, Answer> {
     this.#sessions.presumed = limits;
   }
 
+  /**
+   * How often sessions of an old log or snapshot have got the presumed limits.
+   * @internal
+   */
+  get limitPresumptions(): number {
+    return this.#sessions.presumptions;
+  }
+
   /** If the stored results take more than `bytesMax`, returns the largest sessions. Without them, a quarter of it is free. */
   sessionsBeyond(bytesMax: number): readonly number[] | undefined {
     return this.#sessions.bytes > bytesMax ? this.#sessions.largest(0.75 * bytesMax) : undefined;
@@ -195,6 +203,7 @@ export class Replica<Command, Result, Query, Answer> {
         return this.#plain(logged.command, at);
       case "open":
         if (logged.limits) this.#sessions.limit(logged.limits);
+        else this.#sessions.keepPresumed();
         return { type: "session", session: this.#sessions.open(logged.session ?? at.index, at) };
       case "close":
         this.#sessions.close(logged.session);

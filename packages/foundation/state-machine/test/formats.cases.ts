@@ -1,7 +1,15 @@
 // Bytes as released versions have stored them. Later versions must write the same bytes and be able to read them.
 import test from "ava";
 import * as errors from "../src/errors.ts";
-import { bytes, CommandFormatError, decodeCommand, encodeCommand, json, Replica } from "../src/index.ts";
+import {
+  bytes,
+  CommandFormatError,
+  decodeCommand,
+  encodeCommand,
+  json,
+  Replica,
+  stateMachine,
+} from "../src/index.ts";
 
 const hex = (value) => Buffer.from(value).toString("hex");
 const command = Uint8Array.of(7, 8);
@@ -196,4 +204,14 @@ test("errors have stable codes and names, and say whether a call may have had an
     t.deepEqual([error.name, error.code, error.mayCommit], [name, code, mayCommit]);
     t.true(error.message.length > 30);
   }
+});
+
+test("a snapshot in memory passes on the limits under which old sessions have run", async (t) => {
+  const replicaOf = (sessionsMax) =>
+    new Replica(stateMachine({ initial: {}, apply: () => null }), { sessionsMax });
+  const [old, added] = [replicaOf(1), replicaOf(5)];
+  old.apply(encodeCommand({ kind: "open" }), { index: 1, time: 0 });
+  await added.restore(old.snapshot(), { index: 1, term: 1, time: 0 });
+  added.apply(encodeCommand({ kind: "open" }), { index: 2, time: 0 });
+  t.deepEqual([old.limitPresumptions, added.limitPresumptions, added.sessions], [1, 0, 1]);
 });

@@ -233,7 +233,8 @@ test("each command of a session is applied once, and after a crash everything is
         const answered = Math.max(0, sequence - unanswered);
         const command = {
           kind,
-          session: client.session,
+          session: kind === "open" ? position.index : client.session,
+          limits,
           sequence,
           answered,
           command: codec.encode(log.length + 1),
@@ -268,7 +269,7 @@ test("each command of a session is applied once, and after a crash everything is
       const answers = model.sessions.flatMap((session) => session.answers);
       t.is(
         current.stored.records.size,
-        1 + model.sessions.length + answers.length,
+        1 + Math.min(1, opened.length) + model.sessions.length + answers.length,
         "no record is left behind",
       );
     }),

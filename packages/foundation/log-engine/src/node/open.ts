@@ -43,8 +43,11 @@ export interface OpenedLog {
    * @internal
    */
   readonly usesAddedFields?: () => boolean;
-  /** @internal */
-  readonly restoresWithoutFields?: (() => number) | undefined;
+  /**
+   * How often the state has come from a log or snapshot that lacks its list of fields, or its sessions' limits.
+   * @internal
+   */
+  readonly incompleteStarts?: (() => number) | undefined;
   /**
    * The option `isMember`, with a check of its results.
    * @internal
@@ -146,7 +149,11 @@ export async function openLog<Message, Command, Result, Query, Answer, Node>(
         isWitness,
         usesAddedFields,
         isMember,
-        restoresWithoutFields: inMemory?.restoresWithoutFields?.bind(inMemory),
+        incompleteStarts:
+          inMemory &&
+          (() =>
+            (inMemory.restoresWithoutFields?.() ?? 0) +
+            (protocol.trustsMembers ? replica.limitPresumptions : 0)),
         machineFields: inMemory,
       });
     } catch (error) {

@@ -45,7 +45,7 @@ export class SnapshotPolicy {
   #hurried = 0;
   /** A snapshot is due as long as this damaged snapshot is the latest. */
   #damaged: object | undefined;
-  /** The value of `restoresWithoutFields` at the last snapshot. */
+  /** The value of `incompleteStarts` at the last snapshot. */
   #restoresCovered = 0;
   #marking: Promise<void> | null = null;
   /** Whether the next compaction keeps no trailing entries. */
@@ -130,7 +130,7 @@ export class SnapshotPolicy {
     const meta = this.#meta();
     try {
       const chunks = this.#failures.watch(replica.snapshot());
-      const restores = this.#opened.restoresWithoutFields?.() ?? 0;
+      const restores = this.#opened.incompleteStarts?.() ?? 0;
       snapshots.take(meta, chunks).then(() => {
         this.#restoresCovered = restores;
         this.#taken(meta.index);
@@ -258,7 +258,7 @@ export class SnapshotPolicy {
     const { core } = this.#parts;
     const { log } = core.inspection;
     if (index > log.base.index) {
-      // A new member must begin from the snapshot, because the first entry lacks the added fields, or the list of fields.
+      // A new member must begin from the snapshot, because the first entry lacks the added fields, the list of fields or the limits.
       const first = this.#opened.usesAddedFields?.() || this.#restoresCovered > 0 ? 1 : 0;
       const trail = keepsTrail
         ? Math.max(first, index - limits.trailingEntries, log.reachBack(index, limits.trailingBytes))
@@ -279,7 +279,8 @@ export class SnapshotPolicy {
     if (index - from >= entries || (from < this.#hurried && index >= this.#hurried)) return true;
     if (index >= from && durable.snapshots.latest === this.#damaged) return true;
     // The next release needs a snapshot that lists the fields, to tell its new ones from deleted ones.
-    const lacksFields = (this.#opened.restoresWithoutFields?.() ?? 0) > this.#restoresCovered;
+    // A new member needs one with the limits of old sessions.
+    const lacksFields = (this.#opened.incompleteStarts?.() ?? 0) > this.#restoresCovered;
     if (lacksFields && index >= Math.max(1, from)) return true;
     const { log } = core.inspection;
     if (index <= from || from < log.base.index) return false;

@@ -23,6 +23,9 @@ function bytesOf({ answers }: Session): number {
 export class Sessions {
   /** The limits of a table for which no entry has set any. */
   presumed: SessionLimits;
+  /** How often `keepPresumed` has taken effect. Only a later snapshot tells another member these limits. */
+  presumptions = 0;
+  #savesPresumed = false;
   /** The limits that the latest session was opened with. */
   #limits: SessionLimits | undefined;
   #sessions: UseOrder<Session> = new UseOrder();
@@ -68,6 +71,13 @@ export class Sessions {
     this.#limits = limits;
     this.#changes?.limited(limits);
     while (this.#sessions.size > limits.sessionsMax) this.close(this.#sessions.oldest!.id);
+  }
+
+  /** Called for sessions that an old log or snapshot has without limits. A state on disk keeps its records. */
+  keepPresumed(): void {
+    if (this.#limits !== undefined || this.#savesPresumed || this.#changes !== null) return;
+    this.#savesPresumed = true;
+    this.presumptions++;
   }
 
   /** Returns the id of the new session, which is `wanted` unless an open session has that id. */
@@ -138,16 +148,21 @@ export class Sessions {
   }
 
   save(): Uint8Array {
-    return table.encode({ sessions: [...this.#sessions], limits: this.#limits });
+    return table.encode({
+      sessions: [...this.#sessions],
+      limits: this.#savesPresumed ? this.limits : this.#limits,
+    });
   }
 
   /** Replaces the table with an encoded table. Throws if the bytes are invalid. */
   load(bytes: Uint8Array): void {
     this.#replace(table.decode(bytes));
+    if (this.size > 0) this.keepPresumed();
   }
 
   #replace({ sessions, limits }: Table): void {
     this.#limits = limits;
+    this.#savesPresumed = false;
     this.#sessions = new UseOrder(sessions);
     this.#bytes = 0;
     for (const [, session] of this.#sessions) this.#bytes += bytesOf(session);
