@@ -8,6 +8,7 @@ export interface CountedException {
 
 /** The simulator's own exceptions, with their reasons. */
 const ownReasons = {
+  "first-start": "A log had not begun, so all nodes became healthy instead of a majority.",
   "allowed-stop": "A node stopped with an error that the suite's `mayStop` allows.",
   "disk-error-stop": "A node stopped with the error of an injected disk fault.",
   "late-restart": "A healthy node noticed an earlier disk fault only in the second phase, and was restarted.",

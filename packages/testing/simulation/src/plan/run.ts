@@ -62,6 +62,8 @@ export interface RunOptions {
 
 /** The client that makes the probe in the second phase. */
 const probeClient = 0;
+/** Raft, Multi-Paxos and Zab say this in the errors of a group that has not begun. */
+const firstStartText = "A new group waits until all";
 const probeEveryMs = 200;
 const callTimeoutMs = 5_000;
 /** On slow links, a call may take this many mean delays of the slowest one. */
@@ -273,6 +275,17 @@ class Run<Node, Call> {
     this.#repeat(probeClient, core, 0, probe);
     await this.#untilAnswered(() => stop() || this.#clients.succeeded(probeClient));
     if (this.#violation) return;
+    // A new log begins only once all its voters are up, and the faults may have prevented that so far.
+    const isNew =
+      !this.#clients.succeeded(probeClient) &&
+      `${this.#clients.lastErrorOf(probeClient)}`.includes(firstStartText);
+    const all = isNew && core.length < world.ids.length && this.#nemesis.drawCore(draws, true, () => false);
+    if (all) {
+      this.#exceptions.count("first-start");
+      this.#nemesis.heal(all);
+      await this.#untilAnswered(() => stop() || this.#clients.succeeded(probeClient));
+      if (this.#violation) return;
+    }
     const lastError = this.#clients.lastErrorOf(probeClient);
     if (!this.#clients.succeeded(probeClient))
       return this.#violate(
