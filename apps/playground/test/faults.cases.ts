@@ -11,7 +11,7 @@ const eventsOf = ({ marks }: Recording): string =>
   marks.map(({ node, text }) => `${node ?? ""} ${text}`).join("\n");
 
 test.serial("faults of disks reach Raft's journal [slow]", async (t) => {
-  const { recording } = await open("#seed=4&faults=disks", await setupsOf("raft"));
+  const { recording } = await open("#seed=1&faults=disks", await setupsOf("raft"));
   const events = eventsOf(recording);
   t.regex(events, /(n\d) loses power.* is lost[\s\S]*\1 does not find the entry/);
   t.regex(events, /(n\d) loses power.* is torn[\s\S]*\1 starts/);
