@@ -59,7 +59,8 @@ function hasFields(value: object): boolean {
 }
 
 function lostKeyOf(value: object): Loss | undefined {
-  if (Array.isArray(value) && Object.keys(value).length > value.length)
+  // `Object.keys` would make a string of each index.
+  if (Array.isArray(value) && Object.values(value).length > value.length)
     return { found: "an array with named properties", path: [] };
   const isEnumerable = (key: symbol): boolean => Object.prototype.propertyIsEnumerable.call(value, key);
   return Object.getOwnPropertySymbols(value).some(isEnumerable)

@@ -2,11 +2,12 @@ import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
 import type { Codec } from "@coterie/ports";
 import { errorText } from "../errors.ts";
 import { UnencodableMessageError } from "../transport-errors.ts";
+import { findJsonLoss } from "../values/json-loss.ts";
 
 /**
  * A codec for JSON values, for first experiments without a proto file. Messages are several times longer and slower than with
- * ts-proto, and received values are not checked. Throws `UnencodableMessageError` for values that JSON cannot represent:
- * `undefined`, functions, circular references, BigInts.
+ * ts-proto, and received values are not checked. Throws `UnencodableMessageError` for a value that would not arrive unchanged,
+ * such as `NaN`, a `Date`, a `Map`, bytes or an instance of a class. A property that is `undefined` is left out.
  */
 export function jsonCodec<Message>(): Codec<Message> {
   return {
@@ -29,12 +30,12 @@ export function jsonCodec<Message>(): Codec<Message> {
 }
 
 function jsonOf(message: unknown): string {
-  let json: string | undefined;
+  let loss: string | undefined;
   try {
-    json = JSON.stringify(message);
+    loss = findJsonLoss(message, { checksKeys: true });
+    if (loss === undefined) return JSON.stringify(message);
   } catch (cause) {
     throw new UnencodableMessageError(errorText(cause), { cause });
   }
-  if (json === undefined) throw new UnencodableMessageError(`JSON has no ${typeof message}`);
-  return json;
+  throw new UnencodableMessageError(`JSON would change ${loss}`);
 }
