@@ -243,9 +243,12 @@ test("a reader gets each byte once and in order, at any pace, and a stream leave
             else reader.at += value.length;
           }
         } catch (error) {
-          // A stream is interrupted only after all its attempts at one offset have failed.
+          // A stream is interrupted only after all its attempts at one offset have failed. They begin an overlap before it.
           const attempts = network.sent.filter(
-            ({ message }) => message.name === "x" && message.offset === reader.at,
+            ({ message }) =>
+              message.name === "x" &&
+              message.offset <= reader.at &&
+              reader.at - message.offset <= Math.ceil(options.windowBytes / 8),
           );
           const isGivenUp = network.hadFault && attempts.length >= options.resumesMax;
           if (error.code === "ERR_STREAM_INTERRUPTED" && isGivenUp && error.offset === reader.at)

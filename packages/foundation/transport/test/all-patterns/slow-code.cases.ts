@@ -235,20 +235,15 @@ test("a source may return or promise its bytes in any form, and fails with anyth
   }
 });
 
-test.serial("a writer warns if a source without parameters must start at an offset", async (t) => {
-  let warnings = 0;
-  const count = ({ message }) => (warnings += Number(message.includes("seems to take no offset")));
-  process.on("warning", count);
-  t.teardown(() => process.off("warning", count));
+test("a source without parameters is refused if it must start at an offset", async (t) => {
   for (const [source, offset, expected] of [
-    [() => [], 0, 0],
-    [(_offset) => [], 1, 0],
-    [(_offset = 0) => [], 1, 0],
-    [(..._request) => [], 1, 0],
-    [() => [], 1, 1],
-  ]) {
-    await fetched(() => source, { offset });
-    await settled();
-    t.is(warnings, expected);
-  }
+    [() => [], 0, "done"],
+    [(_offset) => [], 1, "done"],
+    [(_offset = 0) => [], 1, "done"],
+    [(..._request) => [], 1, "done"],
+    [((..._request) => []).bind(null), 1, "done"],
+    [() => [], 1, "StreamFailedError"],
+    [async function* () {}, 1, "StreamFailedError"],
+  ])
+    t.like(await fetched(() => source, { offset }), { is: expected }, String(source));
 });

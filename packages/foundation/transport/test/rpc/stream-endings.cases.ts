@@ -7,7 +7,13 @@ import { HandNetwork, settled } from "../support/hand-network.ts";
 
 const limits = { windowBytes: 100, chunkBytes: 50, silenceMs: 100, resumesMax: 1, outgoingMax: 2 };
 
-/** The node w offers 1,000 bytes. Each byte is the number of its piece. */
+/** Each of the 1,000 bytes is the number of its piece. */
+function* piecesFrom(offset, pieceBytes) {
+  for (let at = offset - (offset % pieceBytes); at < 1_000; at += pieceBytes)
+    yield new Uint8Array(pieceBytes).fill(at / pieceBytes).subarray(Math.max(0, offset - at));
+}
+
+/** The node w offers these pieces. */
 function open(pieceBytes = 50) {
   const network = new HandNetwork(0);
   const start = (id) => createStreams(network.host(id), limits);
@@ -17,8 +23,7 @@ function open(pieceBytes = 50) {
     const source = { signal, isClosed: false };
     sources.push(source);
     try {
-      for (let at = offset; at < 1_000; at += pieceBytes)
-        yield new Uint8Array(pieceBytes).fill(at / pieceBytes);
+      yield* piecesFrom(offset, pieceBytes);
     } finally {
       source.isClosed = true;
     }
@@ -66,7 +71,10 @@ test("a source that ends because the reader has stopped does not count as comple
   let signal: AbortSignal;
   writer.offer("polite", function* (offset, request) {
     ({ signal } = request);
-    for (let at = offset; at < 1_000 && !signal.aborted; at += 50) yield new Uint8Array(50).fill(at / 50);
+    for (const piece of piecesFrom(offset, 50)) {
+      if (signal.aborted) return;
+      yield piece;
+    }
   });
   const stream = reader.fetch("w", "polite");
   await Promise.all([stream.next(), network.calm()]);
@@ -259,3 +267,37 @@ for (const ending of ["silence", "close"])
     await settled();
     t.deepEqual([isClosed, writer.metrics().streamsWritten], [true, 0]);
   });
+
+test("a resumed stream gives the same bytes, or fails before it gives a wrong one", async (t) => {
+  const file = Uint8Array.from({ length: 250 }, (_, i) => i);
+  for (const [again, remoteCode] of [
+    [(offset) => file.subarray(offset), undefined],
+    [(offset) => Array.from(file.subarray(offset), (byte) => Uint8Array.of(byte)), undefined],
+    [() => file, "ERR_SOURCE_CHANGED"],
+    [(offset) => file.toReversed().subarray(offset), "ERR_SOURCE_CHANGED"],
+    [(offset) => file.subarray(offset, offset + 1), "ERR_SOURCE_CHANGED"],
+  ])
+    for (const lostAt of [5, 60]) {
+      const { network, clock, reader, writer } = open();
+      const offsets = [];
+      writer.offer("file", async function* (offset) {
+        if (offsets.push(offset) > 1) return yield* [again(offset)].flat();
+        yield file.subarray(0, lostAt);
+        await new Promise(() => {});
+      });
+      const got = [];
+      const reading = (async () => {
+        for await (const piece of reader.fetch("w", "file")) {
+          got.push(...piece);
+          piece.fill(0);
+        }
+      })().catch((error) => error);
+      for (let i = 0; i < 20; i++) {
+        await network.calm();
+        clock.pass(100);
+      }
+      t.is((await reading)?.remoteCode, remoteCode);
+      t.deepEqual(got, [...file.subarray(0, remoteCode ? lostAt : undefined)]);
+      t.true(offsets[1] > 0, "a source that cannot resume must be able to refuse");
+    }
+});

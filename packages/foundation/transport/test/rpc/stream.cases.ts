@@ -197,7 +197,7 @@ test("streams above outgoingMax are refused", async (t) => {
 test("a reader may hold a piece for long, although the writer has a little credit left", async (t) => {
   const { clock, reader, writer } = pair(t, { ...small, windowBytes: 200 });
   writer.offer("x", function* (offset) {
-    for (let at = offset; at < 400; at += 80) yield content.subarray(at, at + 80);
+    for (let at = offset; at < 400; at += 80) yield content.subarray(at, Math.min(at + 80, 400));
   });
   let bytes = 0;
   const read = async () => {

@@ -2,6 +2,7 @@ import type { Cancel, Clock, NodeId } from "@coterie/ports";
 import { StreamKind, type StreamMessage } from "../../gen/stream.ts";
 import { StreamFailedError, StreamInterruptedError } from "../../transport-errors.ts";
 import { release } from "../../wire/release.ts";
+import { Overlap } from "./overlap.ts";
 import { sourceSilencesMax } from "./source.ts";
 import type { TransferWindow } from "./transfer-window.ts";
 
@@ -33,7 +34,10 @@ export interface IncomingParts extends IncomingBounds {
 export class IncomingStream {
   readonly #parts: IncomingParts;
   readonly #waiting: Uint8Array[] = [];
+  readonly #overlap: Overlap;
   #id = 0;
+  /** The offset of this attempt's next message. It is below `#received` while the writer repeats the overlap. */
+  #expected: number;
   /** All bytes before this offset have arrived. */
   #received: number;
   /** All bytes before this offset were read. */
@@ -51,6 +55,8 @@ export class IncomingStream {
 
   constructor(offset: number, parts: IncomingParts) {
     this.#parts = parts;
+    this.#overlap = new Overlap(parts.windowBytes);
+    this.#expected = offset;
     this.#received = offset;
     this.#read = offset;
     this.#readAtGrant = offset;
@@ -74,19 +80,35 @@ export class IncomingStream {
     this.#heardAt = now;
     if (message.kind === StreamKind.FAILURE)
       this.fail(new StreamFailedError(this.#parts.from, this.#parts.name, message.code, message.message));
-    else if (message.offset !== this.#received) {
+    else if (message.offset !== this.#expected) {
       // A message before this one was lost.
       this.#resume();
     } else if (message.kind === StreamKind.END) {
+      if (this.#expected < this.#received) return this.#failAsChanged();
       this.#ended = true;
       this.#stop();
-    } else if (message.kind === StreamKind.DATA) {
-      this.#resumes = 0;
-      this.#patienceEnds = undefined;
-      this.#received += message.data.length;
-      this.#waiting.push(message.data);
-      this.#wakeReader?.();
-    }
+    } else if (message.kind === StreamKind.DATA) this.#take(message.data);
+  }
+
+  #take(data: Uint8Array): void {
+    const repeated = this.#received - this.#expected;
+    if (repeated > 0 && !this.#overlap.matches(data.subarray(0, repeated), repeated))
+      return this.#failAsChanged();
+    this.#patienceEnds = undefined;
+    this.#expected += data.length;
+    if (data.length <= repeated) return;
+    const fresh = repeated > 0 ? data.subarray(repeated) : data;
+    this.#resumes = 0;
+    this.#received = this.#expected;
+    this.#overlap.add(fresh);
+    this.#waiting.push(fresh);
+    this.#wakeReader?.();
+  }
+
+  #failAsChanged(): void {
+    const text =
+      "the source gave other bytes when the stream was resumed. It must start at its offset, and a name must always mean the same bytes";
+    this.fail(new StreamFailedError(this.#parts.from, this.#parts.name, "ERR_SOURCE_CHANGED", text));
   }
 
   /** The reader gets the pieces that have arrived, and then the error, unless the stream is complete. */
@@ -161,7 +183,8 @@ export class IncomingStream {
     }
     this.#parts.cancel(this.#id);
     this.#heardAt = this.#parts.clock.now();
-    this.#id = this.#parts.open(this.#received, this.#credit);
+    this.#expected = this.#overlap.startBefore(this.#received);
+    this.#id = this.#parts.open(this.#expected, this.#credit);
   }
 
   /** Resumes the stream if the writer is silent, unless the reader is behind: the writer may then be waiting for credit. */

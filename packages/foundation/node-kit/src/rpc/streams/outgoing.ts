@@ -4,6 +4,7 @@ import { StreamKind, StreamMessage } from "../../gen/stream.ts";
 import type { LateAnswers } from "../../network/late-answers.ts";
 import { sendWhenRoom, waitForRoom } from "../../network/outbox-room.ts";
 import { failureOf } from "../failure.ts";
+import { overlapBytesMax } from "./overlap.ts";
 import { bytesOf, type OfferedSource, piecesOf, sourceSilencesMax } from "./source.ts";
 
 /** A message whose fields all have their defaults. */
@@ -55,7 +56,8 @@ export class OutgoingStream {
     const { signal } = this.#abort;
     const { to: from, chunkBytes } = this.#parts;
     // The reader grants credit once it has read half of its window. A longer chunk could wait for credit forever.
-    const wholeBytesMax = (this.#credit - offset) / 2;
+    // The window of a resumed stream begins after the overlap.
+    const wholeBytesMax = (this.#credit - offset - (offset > 0 ? overlapBytesMax : 0)) / 2;
     let at = offset;
     try {
       this.#awaitPiece(at);

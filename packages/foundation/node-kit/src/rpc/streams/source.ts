@@ -22,6 +22,13 @@ export type OfferedSource = (
 /** A source may need this many times `silenceMs` for a piece. After that it may hang, so the reader starts it again. */
 export const sourceSilencesMax = 12;
 
+/** Whether the source has no way to read its offset. No overlap would show that to a reader that begins above 0. */
+export function ignoresOffset(source: OfferedSource): boolean {
+  // `length` counts neither default nor rest parameters.
+  const text = Function.prototype.toString.call(source);
+  return source.length === 0 && /^[^(=]*\(\s*\)/.test(text) && !/arguments|\[native code\]/.test(text);
+}
+
 /** The pieces in the result of a source, still unchecked. */
 export function piecesOf(result: unknown): AsyncIterable<unknown> | Iterable<unknown> {
   if (ArrayBuffer.isView(result)) return [result];

@@ -1,4 +1,4 @@
-import { type AllowUndefined, emitWarning, refuseUnknown } from "@coterie/options";
+import { type AllowUndefined, refuseUnknown } from "@coterie/options";
 import type { Clock, NodeId, Transport } from "@coterie/ports";
 import { withoutContext } from "#context";
 import { type Closable, closable } from "../../closable.ts";
@@ -11,7 +11,7 @@ import { idsOf } from "../ids.ts";
 import { Sending } from "../sending.ts";
 import { type IncomingBounds, IncomingStream } from "./incoming.ts";
 import { emptyMessage, OutgoingStream } from "./outgoing.ts";
-import type { OfferedSource } from "./source.ts";
+import { ignoresOffset, type OfferedSource } from "./source.ts";
 import { TransferWindow } from "./transfer-window.ts";
 
 export interface StreamsOptions extends Partial<IncomingBounds> {
@@ -46,7 +46,7 @@ export interface Streams extends Disposable {
    */
   offer(name: string, source: OfferedSource): Disposable;
   /**
-   * Reads a stream from a peer. Throws `StreamFailedError` if the source throws, `StreamInterruptedError` (with the offset to
+   * Reads a stream from a peer. Throws `StreamFailedError` if the source throws or changes, `StreamInterruptedError` (with the offset to
    * continue at) if the peer stops responding, or the signal's reason.
    */
   fetch(from: NodeId, name: string, options?: FetchOptions): AsyncGenerator<Uint8Array, void, undefined>;
@@ -93,7 +93,6 @@ export function createStreams(
   const incoming = new Map<number, { from: NodeId; stream: IncomingStream }>();
   const issuer = idsOf(dependencies);
   let closed = false;
-  let hasWarned = false;
 
   const ended = (): void => {
     if (incoming.size + outgoing.size === 0) late.clear();
@@ -106,13 +105,8 @@ export function createStreams(
     if (source === undefined) return refuse("ERR_UNKNOWN_STREAM", `"${name}" is not offered here`);
     if (outgoing.size >= outgoingMax)
       return refuse("ERR_OVERLOADED", `${outgoingMax} streams are being read`);
-    // `length` counts neither default nor rest parameters, so the text must show an empty list too.
-    if (offset > 0 && source.length === 0 && !hasWarned && /^[^(]*\(\s*\)/.test(String(source))) {
-      hasWarned = true;
-      emitWarning(
-        `the stream "${name}" continues at byte ${offset}, but its source seems to take no offset. It must start at the offset in its first parameter, or "${from}" gets wrong bytes.`,
-      );
-    }
+    if (offset > 0 && ignoresOffset(source))
+      return refuse("ERR_INVALID_OPTION", `the source has no parameter, but must start at byte ${offset}`);
     const key = `${from} ${id}`;
     const parts = { channel, transport, clock, to: from, id, chunkBytes, silenceMs, late };
     const stream = new OutgoingStream(credit, parts);
