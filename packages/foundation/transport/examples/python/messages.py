@@ -15,7 +15,7 @@ LINK = dict(kind=(1, int), node=(4, str), wire=(5, int), reason=(6, str))
 HELLO = dict(sender=(11, str), wire=(12, int), incarnation=(3, str), to=(4, str), address=(5, str), bulk=(6, int), connection=(7, int))
 _COMMON = dict(kind=(1, int), incarnation=(2, fixed32))
 ENVELOPE = dict(_COMMON, id=(3, int), method=(4, fixed32), timeout_ms=(5, int), code=(7, str), message=(8, str), body=(15, bytes))
-PUBLISH = dict(_COMMON, sequence=(3, int), topic=(4, str), body=(5, bytes), prefixes=(6, list))
+PUBLISH = dict(_COMMON, sequence=(3, int), topic=(4, str), body=(5, bytes), prefixes=(6, list), token=(8, fixed32))
 PIPELINE = dict(_COMMON, id=(3, int), credit=(4, int), body=(5, bytes), code=(6, str), message=(7, str))
 JSON = dict(text=(1, str))
 

@@ -102,7 +102,7 @@ class Topics(Pattern):
         for node, subscriber in self.subscribers.items():
             if topic.startswith(subscriber["prefixes"]):
                 subscriber["sequence"] = (subscriber["sequence"] + 1) % 2**32
-                self.send(node, kind=self.PUBLICATION, topic=topic, body=to_json(value),
+                self.send(node, kind=self.PUBLICATION, topic=topic, body=to_json(value), token=subscriber["token"],
                           incarnation=subscriber["incarnation"], sequence=subscriber["sequence"])
 
     def renew(self):
@@ -111,8 +111,9 @@ class Topics(Pattern):
 
     def receive(self, node, message):
         if message.kind == self.SUBSCRIBE:
-            subscriber = self.subscribers.setdefault(node, dict(incarnation=secrets.randbits(32), sequence=0))
-            subscriber.update(prefixes=tuple(message.prefixes), until=time.monotonic() + LEASE)
+            if self.subscribers.get(node, {}).get("token") != message.token:
+                self.subscribers[node] = dict(token=message.token, incarnation=secrets.randbits(32), sequence=0)
+            self.subscribers[node].update(prefixes=tuple(message.prefixes), until=time.monotonic() + LEASE)
         elif message.kind == self.PUBLICATION:
             for prefix, receiver in list(self.subscriptions.get(node, {}).items()):
                 if message.topic.startswith(prefix):

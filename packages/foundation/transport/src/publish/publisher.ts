@@ -1,4 +1,4 @@
-import { deleteOldest, emitWarning } from "@coterie/node-kit";
+import { deleteOldest } from "@coterie/node-kit";
 import { FastWriter } from "@coterie/node-kit/wire";
 import type { Channel, Clock, Codec, NodeId } from "@coterie/ports";
 import { PublishKind, type PublishMessage } from "../gen/publish.ts";
@@ -7,7 +7,11 @@ import { encodeAlone } from "../wire/encode-alone.ts";
 interface Subscriber {
   /** Identifies this subscription. A subscriber that returns after its lease has expired gets a new id and a new sequence. */
   readonly incarnation: number;
+  readonly token: number;
+  /** Above `prefixesMax`, only the empty prefix. The subscriber then filters the topics itself. */
   prefixes: readonly string[];
+  /** How many prefixes the subscriber has. */
+  prefixCount: number;
   sequence: number;
   leaseEnds: number;
 }
@@ -19,7 +23,7 @@ export interface PublisherBounds {
   readonly retainedMax: number;
   /** The maximum number of subscribers of one publisher. Default: 4,096. */
   readonly subscribersMax: number;
-  /** The maximum number of prefixes of one subscriber. Default: 256. */
+  /** A subscriber with more prefixes is sent all topics, and filters them itself. Default: 256. */
   readonly prefixesMax: number;
 }
 
@@ -34,7 +38,6 @@ export class Publisher<Message> {
   /** The last message of each topic, least recently changed first. */
   readonly #retained = new Map<string, Uint8Array>();
   readonly #writer = new FastWriter();
-  #hasWarned = false;
 
   constructor(
     channel: Channel<PublishMessage>,
@@ -68,28 +71,36 @@ export class Publisher<Message> {
   }
 
   /** Replaces a subscriber's prefixes, and sends it the retained messages that match a new prefix or subscription. */
-  subscribe(from: NodeId, { prefixes: wanted, subscription, topic: added }: PublishMessage): void {
+  subscribe(from: NodeId, { prefixes: wanted, subscription, topic: added, token }: PublishMessage): void {
     const { leaseMs, subscribersMax, prefixesMax } = this.#bounds;
     const known = this.#subscribers.get(from);
     if (wanted.length === 0) {
-      this.#subscribers.delete(from);
+      if (known?.token === token) this.#subscribers.delete(from);
       return;
     }
     if (known === undefined && this.#subscribers.size >= subscribersMax) return;
-    const prefixes = wanted.slice(0, prefixesMax);
-    if (wanted.length > prefixesMax && !this.#hasWarned) {
-      this.#hasWarned = true;
-      emitWarning(
-        `"${from}" subscribes to ${wanted.length} prefixes, and gets only the first ${prefixesMax}: raise the publisher's prefixesMax`,
-      );
-    }
-    const had = new Set(known?.prefixes);
-    const subscriber = known ?? { incarnation: this.#nextIncarnation(), prefixes, sequence: 0, leaseEnds: 0 };
-    subscriber.prefixes = prefixes;
+    const subscriber: Subscriber =
+      known?.token === token
+        ? known
+        : {
+            incarnation: this.#nextIncarnation(),
+            token,
+            prefixes: [],
+            prefixCount: 0,
+            sequence: 0,
+            leaseEnds: 0,
+          };
+    const had = new Set(subscriber.prefixes);
+    // A subscriber lists its newest prefixes last.
+    const fresh =
+      subscriber.prefixCount > prefixesMax
+        ? wanted.slice(subscriber.prefixCount)
+        : wanted.filter((prefix) => !had.has(prefix));
+    subscriber.prefixes = wanted.length > prefixesMax ? [""] : wanted;
+    subscriber.prefixCount = wanted.length;
     subscriber.leaseEnds = this.#clock.now() + leaseMs;
     this.#subscribers.set(from, subscriber);
-    const fresh = prefixes.filter((prefix) => !had.has(prefix));
-    if (fresh.length === 0 && (subscription === 0 || !prefixes.includes(added))) return;
+    if (fresh.length === 0 && (subscription === 0 || !wanted.includes(added))) return;
     for (const [topic, body] of this.#retained) {
       const matching = fresh.filter((prefix) => topic.startsWith(prefix));
       if (matching.length > 0 || (subscription > 0 && topic.startsWith(added)))
@@ -107,9 +118,18 @@ export class Publisher<Message> {
   ): boolean {
     // The sequence number grows even if the message is dropped, so that the subscriber notices the gap.
     subscriber.sequence = (subscriber.sequence + 1) >>> 0;
-    const { incarnation, sequence } = subscriber;
+    const { incarnation, token, sequence } = subscriber;
     const kind = PublishKind.PUBLICATION;
-    return this.#channel.send(to, { kind, incarnation, sequence, topic, body, prefixes, subscription });
+    return this.#channel.send(to, {
+      kind,
+      incarnation,
+      token,
+      sequence,
+      topic,
+      body,
+      prefixes,
+      subscription,
+    });
   }
 
   #retain(topic: string, body: Uint8Array): void {

@@ -60,8 +60,12 @@ interface Heard<Message> {
   readonly subscriptions: Set<Subscription<Message>>;
   /** The number of subscriptions with each prefix. */
   readonly prefixes: Map<string, number>;
+  /** Tells the publications for these subscriptions from those for earlier ones. */
+  readonly token: number;
   incarnation: number;
   sequence: number;
+  /** The lost messages that no receiver has been told of. */
+  missed: number;
 }
 
 const empty = PublishMessage.decode(new Uint8Array(0));
@@ -106,8 +110,13 @@ export function createTopics<Message>(
   let closed = false;
 
   const ask = (node: NodeId, subscription = 0, topic = "", how: SendOptions = { urgent: true }): boolean => {
-    const prefixes = [...(wanted.get(node)?.prefixes.keys() ?? [])];
-    return channel.send(node, { ...empty, kind: PublishKind.SUBSCRIBE, prefixes, subscription, topic }, how);
+    const { prefixes, token } = wanted.get(node)!;
+    const kind = PublishKind.SUBSCRIBE;
+    return channel.send(
+      node,
+      { ...empty, kind, prefixes: [...prefixes.keys()], token, subscription, topic },
+      how,
+    );
   };
   // Renewals also restore the subscriptions after a publisher has restarted or a subscription message was lost.
   const renew = (how?: SendOptions): void => {
@@ -137,21 +146,28 @@ export function createTopics<Message>(
     }
     const heard = wanted.get(from);
     if (message.kind !== PublishKind.PUBLICATION || heard === undefined) return;
-    const { topic, incarnation, sequence } = message;
-    const missed = heard.incarnation === incarnation ? (sequence - heard.sequence - 1) >>> 0 : 0;
+    const { topic, token, incarnation, sequence } = message;
+    // A publisher in another language may not repeat the token.
+    if (token !== 0 && token !== heard.token) return;
+    const gap = heard.incarnation === incarnation ? (sequence - heard.sequence - 1) >>> 0 : 0;
     // A sequence number below the expected one belongs to a duplicate, or to a message that arrived out of order.
-    if (missed > 0x7fff_ffff) return;
+    if (gap > 0x7fff_ffff) return;
+    heard.missed += gap;
     heard.incarnation = incarnation;
     heard.sequence = sequence;
     // Receivers that compute keep the timer from running.
     if (clock.now() > renewsAt) renew(atOnce);
+    const matching = [...heard.subscriptions].filter(({ number, prefix }) => isFor(message, number, prefix));
+    if (matching.length === 0) return;
     const content = checkDecoded(codec.decode(message.body));
+    const { missed } = heard;
+    heard.missed = 0;
     const errors: unknown[] = [];
     const running: Promise<unknown>[] = [];
-    for (const subscription of [...heard.subscriptions]) {
-      const { number, prefix, receiver } = subscription;
+    for (const subscription of matching) {
+      const { receiver } = subscription;
       // An earlier receiver may have ended this subscription.
-      if (closed || !heard.subscriptions.has(subscription) || !isFor(message, number, prefix)) continue;
+      if (closed || !heard.subscriptions.has(subscription)) continue;
       try {
         const result: unknown = withoutContext(() => receiver(content, { topic, from, missed }));
         if (result instanceof Promise) running.push(result.catch((error: unknown) => errors.push(error)));
@@ -167,13 +183,19 @@ export function createTopics<Message>(
   renew();
 
   return closable<Topics<Message>>({
-    publish: (topic, message) => (closed ? 0 : publisher.publish(topic, message)),
+    publish(topic, message) {
+      checkText("topic", topic);
+      return closed ? 0 : publisher.publish(topic, message);
+    },
     subscribe(node, prefix, receiver) {
+      checkText("prefix", prefix);
       const heard: Heard<Message> = wanted.get(node) ?? {
         subscriptions: new Set(),
         prefixes: new Map(),
+        token: ids.nextIncarnation() || ids.nextIncarnation(),
         incarnation: 0,
         sequence: 0,
+        missed: 0,
       };
       wanted.set(node, heard);
       const subscription = { number: ++lastNumber, prefix, receiver, isAsked: false };
@@ -202,6 +224,12 @@ export function createTopics<Message>(
       channel[Symbol.dispose]();
     },
   });
+}
+
+/** UTF-8 would change half of a surrogate pair. */
+function checkText(name: string, text: string): void {
+  if (typeof text !== "string" || !text.isWellFormed())
+    throw new InvalidOptionError(`the ${name} must be a string of whole characters`);
 }
 
 function throwAny(errors: readonly unknown[], topic: string): void {

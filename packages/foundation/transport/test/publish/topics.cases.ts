@@ -165,28 +165,6 @@ test("the rejection of an async receiver is reported", async (t) => {
   t.is(a.metrics().receiverErrors, 1);
 });
 
-test("the numbers of subscribers and prefixes are limited", async (t) => {
-  const { publisher, subscriber } = pair(t, { prefixesMax: 2 });
-  for (const prefix of ["a", "b", "c"]) subscriber.subscribe("a", prefix, () => {});
-  await travel();
-  t.is(publisher.publish("c", "x"), 0);
-  t.is(publisher.publish("a", "x"), 1);
-});
-
-test("a prefix above the limit does not end the earlier subscriptions", async (t) => {
-  const { clock, publisher, subscriber } = pair(t, { prefixesMax: 2 });
-  const topics = ["a", "b", "c"];
-  for (const prefix of topics) subscriber.subscribe("a", prefix, () => {});
-  for (let i = 0; i < 5; i++) {
-    clock.pass(5_000);
-    await travel();
-  }
-  t.deepEqual(
-    topics.map((topic) => publisher.publish(topic, "x")),
-    [1, 1, 0],
-  );
-});
-
 test("subscribing and unsubscribing do not visit the other subscriptions", async (t) => {
   const { publisher, subscriber } = pair(t, {}, 10_000);
   const iterate = Set.prototype[Symbol.iterator];

@@ -142,3 +142,55 @@ test("the errors of all receivers are reported, and a receiver that subscribes g
   t.like(t.throws(flow).errors, [{ message: "one" }, { message: "two" }]);
   t.deepEqual(later, []);
 });
+
+test("above prefixesMax, each subscription gets its retained and its new messages, and no others", (t) => {
+  const { network, clock, flow, listen, p, s } = open("ps", { prefixesMax: 2, retainedMax: 9 });
+  for (const topic of "abcdex") p.publish(topic, `old ${topic}`);
+  const heard = [..."abcd"].map((prefix) => listen(s, prefix));
+  const late = [];
+  s.subscribe("p", "e", (message) => late.push(message));
+  network.flying = [];
+  clock.pass(200);
+  flow();
+  for (const topic of "abcdex") p.publish(topic, "new");
+  flow();
+  t.deepEqual(
+    [...heard, late].map(String),
+    [..."abcde"].map((topic) => `old ${topic},new`),
+  );
+  for (const { subscription } of heard) subscription[Symbol.dispose]();
+  flow();
+  t.deepEqual([p.publish("x", "filtered again"), p.publish("e", "last")], [0, 1]);
+});
+
+test("a loss is reported even if the next message matches no subscription", (t) => {
+  const { network, flow, p, s } = open("ps", { prefixesMax: 1 });
+  const losses = [];
+  for (const prefix of "ab") s.subscribe("p", prefix, (_, { missed }) => losses.push(missed));
+  flow();
+  for (const topic of ["a", "a lost", "x", "a", "a"]) {
+    p.publish(topic, "");
+    if (topic === "a lost") network.flying = [];
+    flow();
+  }
+  t.deepEqual(losses, [0, 1, 0]);
+});
+
+test("a new process or subscription gets no message that was sent for an earlier one", (t) => {
+  for (const restarts of [true, false]) {
+    const { start, flow, listen, p, s } = open("ps");
+    const { subscription } = listen(s, "");
+    p.publish("t", "old");
+    (restarts ? s : subscription)[Symbol.dispose]();
+    const heard = listen(restarts ? start("s") : s, "");
+    p.publish("t", "new");
+    flow();
+    t.is(String(heard), "new");
+  }
+});
+
+test("a topic or prefix that UTF-8 would change is refused", (t) => {
+  const { p } = open("p");
+  t.throws(() => p.publish("😀"[0], ""), { code: "ERR_INVALID_OPTION" });
+  t.throws(() => p.subscribe("p", "😀"[0], () => {}), { code: "ERR_INVALID_OPTION" });
+});
