@@ -84,8 +84,8 @@ export const planted = [
     name: "leak-of-links",
     what: "still counts a closed link",
     file: "src/zmq/transport.ts",
-    find: "this.#open.delete(link);",
-    replace: "",
+    find: "this.#open.delete(link);\n    peer.addressCheck",
+    replace: "peer.addressCheck",
     test: "test/quick.test.ts",
   },
   {

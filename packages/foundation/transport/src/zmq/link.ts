@@ -72,9 +72,13 @@ export class ZmqLink implements ConnectionUser {
     this.#advance();
   }
 
-  /** Whether nothing would be lost if the link were closed now. */
+  /** Whether the link has nothing more to send. Its last messages may still be in the socket. */
   get idle(): boolean {
     return this.outbox.records === 0 && !this.#connection?.sending;
+  }
+
+  get awaitsAcknowledgement(): boolean {
+    return this.#state.phase === "up" && this.#state.window.frames > 0;
   }
 
   /** Whether the link is up, and the peer has acknowledged every message. */

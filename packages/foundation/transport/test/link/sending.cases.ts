@@ -217,7 +217,7 @@ test("a link can reconnect more often than connections may be closing at a time"
 
 test("at linksMax, the link that was idle longest makes room, and a busy link never does", async (t) => {
   const sockets = new HandSockets();
-  const a = sockets.node("a", { linksMax: 2, lingerMs: 77 });
+  const a = sockets.node("a", { linksMax: 2 });
   for (const id of "bcde") a.transport.connect(id, sockets.node(id).address);
   const open = () => a.wires().flatMap(({ isClosed, address }) => (isClosed ? [] : address.at(-1)));
   for (const id of "bcb") {
@@ -226,12 +226,13 @@ test("at linksMax, the link that was idle longest makes room, and a busy link ne
     await sockets.calm();
   }
   t.true(a.control.send("d", "x"));
-  t.deepEqual([open(), a.wires()[1].lingerMs], [["b", "d"], 77]);
   a.control.send("b", "queued");
   t.false(a.control.send("e", "x"));
   await sockets.calm();
+  t.deepEqual(open(), ["b", "d"]);
   a.wires()[0].sending = true;
   t.true(a.control.send("e", "x"));
+  await sockets.calm();
   t.deepEqual(open(), ["b", "e"]);
   t.like(a.metrics(), { links: 2, linkFailures: 1, droppedLinkClosed: 0 });
 });
@@ -288,18 +289,41 @@ for (const [end, framesInDoubt] of [
 
 for (const [what, end] of Object.entries({
   disconnect: (a) => a.transport.disconnect("b"),
-  linksMax: (a) => a.bulk.send("b", "other lane"),
   lingerMs: (a) => a.close(),
 }))
   test(`a link that ends because of ${what} counts its frames in flight`, async (t) => {
     const sockets = new HandSockets();
-    const [a] = await sockets.pair({ linksMax: 1 });
+    const [a] = await sockets.pair();
     await sockets.pass(1_000);
     a.wires()[0].hold();
     a.control.send("b", "last");
     await sockets.calm();
     void end(a);
     t.like(a.metrics(), { framesInDoubt: 1, droppedLinkClosed: 0 });
+  });
+
+for (const [what, act, heard, isClosed, framesInDoubt] of [
+  ["closes once its messages are acknowledged", () => {}, 1, true, 0],
+  ["is used again for the next message", (a) => a.control.send("b", "next"), 2, false, 0],
+  ["counts its frames if the connection breaks", (a) => a.wires()[0].cut(), 0, true, 1],
+])
+  test(`an evicted link ${what}`, async (t) => {
+    const sockets = new HandSockets();
+    const [a, b] = await sockets.pair({ linksMax: 1 });
+    await sockets.pass(1_000);
+    const [wire, before] = [a.wires()[0], b.heard.length];
+    wire.hold();
+    a.control.send("b", "last");
+    await sockets.calm();
+    a.transport.connect("c", sockets.node("c").address);
+    t.true(a.control.send("c", "hello"));
+    await sockets.calm();
+    t.false(wire.isClosed);
+    act(a);
+    wire.isHeld = false;
+    await sockets.calm();
+    t.deepEqual([b.heard.length - before, wire.isClosed], [heard, isClosed]);
+    t.like(a.metrics(), { links: 1, framesInDoubt, droppedLinkClosed: 0 });
   });
 
 test("a disconnected peer is known again at its next message, but not at a heartbeat", async (t) => {
