@@ -38,13 +38,23 @@ function mountsOf(folder: string): readonly string[] {
     fd = openSync(folder, "r");
     const [, id] = /^mnt_id:\s*(\d+)/m.exec(readFileSync(`/proc/self/fdinfo/${fd}`, "utf8"))!;
     const mounts = readFileSync("/proc/self/mountinfo", "utf8").split("\n");
-    const [, , device, root, mountPoint] = mounts.find((line) => line.startsWith(`${id} `))!.split(" ");
-    return [`${device} ${join(root!, relative(mountPoint!, folder))}`, readlinkSync("/proc/self/ns/mnt")];
+    const mount = mounts.find((line) => line.startsWith(`${id} `))!;
+    return [placeOf(folder, mount), readlinkSync("/proc/self/ns/mnt")];
   } catch {
     return ["", ""];
   } finally {
     if (fd !== undefined) closeSync(fd);
   }
+}
+
+/** The device and the path in it, from the folder's line in `mountinfo`. That file has octal escapes, such as `\040` for a space. */
+export function placeOf(folder: string, mount: string): string {
+  const [, , device, root, mountPoint] = mount
+    .split(" ")
+    .map((field) =>
+      field.replaceAll(/\\([0-7]{3})/g, (_, octal) => String.fromCharCode(Number.parseInt(octal, 8))),
+    );
+  return `${device} ${join(root!, relative(mountPoint!, folder))}`;
 }
 
 async function bind(path: string): Promise<AsyncDisposable> {

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { Worker } from "node:worker_threads";
 import { needs, until } from "@coterie/test-support";
 import test from "ava";
+import { placeOf } from "../../src/disk/socket-lock.ts";
 import { lockFolder } from "../../src/index.ts";
 import { canMount, container, hasContainers, ownMounts } from "../support/namespaces.ts";
 
@@ -166,3 +167,9 @@ test.skipIf(process.platform !== "linux")(
       t.false(await isHeld());
     }),
 );
+
+test("a folder's place is the same through each mount, whatever characters the paths have", (t) => {
+  const place = `8:1 ${join("/volumes/a b/node")}`;
+  t.is(placeOf("/app data/node", "7 1 8:1 /volumes/a\\040b /app\\040data rw"), place);
+  t.is(placeOf("/volumes/a b/node", "1 0 8:1 / / rw"), place);
+});
