@@ -2118,7 +2118,7 @@ importers:
         specifier: workspace:*
         version: link:../tasks
       '@coterie/transport':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/transport
       aws4fetch:
         specifier: 'catalog:'

@@ -1,5 +1,5 @@
 import { readFile } from "node:fs/promises";
-import { warnOfSetting } from "@coterie/options";
+import { decodeTextFile, warnOfSetting } from "@coterie/options";
 import { keysFromSecrets, type SecurityOptions } from "@coterie/transport";
 import { HostOptionError } from "./errors.ts";
 
@@ -10,7 +10,7 @@ import { HostOptionError } from "./errors.ts";
 export async function keysFromSecretFile(file: string): Promise<SecurityOptions> {
   let files = file;
   try {
-    const secret = (await readFile(file, "utf8")).trim();
+    const secret = await readSecret(file);
     const previous = await readPrevious(`${file}.previous`);
     if (previous === "") return keysFromSecrets([secret]);
     files = `${file} or ${file}.previous`;
@@ -26,9 +26,25 @@ export async function keysFromSecretFile(file: string): Promise<SecurityOptions>
   }
 }
 
+/** Refuses bytes that are not text, because different ones would give the same keys. */
+async function readSecret(file: string): Promise<string> {
+  const bytes = await readFile(file);
+  let cause: unknown;
+  try {
+    const text = decodeTextFile(bytes, { fatal: true });
+    if (!text.includes("\0")) return text.trim();
+  } catch (error) {
+    cause = error;
+  }
+  throw new HostOptionError(
+    `${file} is not text in UTF-8 or UTF-16. Give all nodes the same output of "openssl rand -hex 32"`,
+    { cause },
+  );
+}
+
 async function readPrevious(file: string): Promise<string> {
   try {
-    return (await readFile(file, "utf8")).trim();
+    return await readSecret(file);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     // Node's permission model may allow only the secret's own file.

@@ -68,3 +68,18 @@ test("invalid options are refused before the folder belongs to a node", async (t
     await t.throwsAsync(createHost(given), { name: "HostOptionError" });
   t.deepEqual(await readdir(directory), []);
 });
+
+test("a secret file gives the same keys in UTF-16, and is refused if it is not text", async (t) => {
+  const [file, secret] = [join(temporaryFolder(t), "secret"), "3f9a1c7e5b2d4860é\uFFFD"];
+  const utf16 = Buffer.from(`\uFEFF${secret}\r\n`, "utf16le");
+  await writeFile(file, utf16);
+  t.deepEqual(await keysFromSecretFile(file), keysFromSecret(secret));
+  const refusal = { name: "HostOptionError", message: /is not text/ };
+  for (const bytes of [Buffer.from(secret, "latin1"), utf16.subarray(0, -1), `${secret}\0`]) {
+    await writeFile(file, bytes);
+    await t.throwsAsync(keysFromSecretFile(file), refusal);
+  }
+  await writeFile(file, secret);
+  await writeFile(`${file}.previous`, Buffer.from(secret, "latin1"));
+  await t.throwsAsync(keysFromSecretFile(file), refusal);
+});

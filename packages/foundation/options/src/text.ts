@@ -39,10 +39,13 @@ export function unexpandedVariable(text: string): string | undefined {
   return /\$\{[^}]+\}|\$\([^)]+\)|\$[A-Za-z_]\w*|%[A-Za-z_]\w+%|\{\{[^}]+\}\}/.exec(text)?.[0];
 }
 
-/** Decodes a text file without its byte order mark. Windows PowerShell writes UTF-16 by default. */
-export function decodeTextFile(bytes: Uint8Array): string {
+/**
+ * Decodes a text file without its byte order mark. Windows PowerShell writes UTF-16 by default. With `fatal`, invalid bytes throw
+ * a `TypeError` instead of becoming one replacement character.
+ */
+export function decodeTextFile(bytes: Uint8Array, options: { readonly fatal?: boolean } = {}): string {
   const [first, second] = bytes;
-  if (first === 0xfe && second === 0xff) return new TextDecoder("utf-16be").decode(bytes);
+  if (first === 0xfe && second === 0xff) return new TextDecoder("utf-16be", options).decode(bytes);
   const isUtf16 = (first === 0xff && second === 0xfe) || second === 0;
-  return new TextDecoder(isUtf16 ? "utf-16le" : "utf-8").decode(bytes);
+  return new TextDecoder(isUtf16 ? "utf-16le" : "utf-8", options).decode(bytes);
 }

@@ -2,3 +2,4 @@
 
 export { keptLinks, unusedMs } from "./link/outgoing.ts";
 export { Window, type WindowLimits } from "./link/window.ts";
+export { refuseGuessable } from "./security/secret-flaws.ts";

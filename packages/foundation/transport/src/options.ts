@@ -12,6 +12,7 @@ import type { OutgoingSettings } from "./link/outgoing.ts";
 import { type OutboxLimits, type OutboxOptions, outboxLimits } from "./outbox/outbox.ts";
 import type { RefusedListener } from "./refused-peers.ts";
 import { checkSecurity, type SecurityOptions, sharedKeysOf } from "./security/keys.ts";
+import { onThisMachine, refuseGuessable } from "./security/secret-flaws.ts";
 
 /** The paths of files in PEM. The node reads them again every five seconds, so you can renew them while it runs. */
 export interface CertificateOptions {
@@ -100,7 +101,7 @@ export interface ZmqSettings extends ZmqTransportOptions {
 const tcpPattern =
   /^tcp:\/\/(?<host>\[[0-9A-Fa-f:.%]+(?:%[A-Za-z0-9._-]+)?\]|[A-Za-z0-9._*-]+):(?<port>\d{1,5}|\*)$/;
 const ipcPattern = /^ipc:\/\/(?<path>[\x21-\x7e]+)$/;
-const onThisMachine = /^(?:ipc:|tcp:\/\/(?:127\.\d+\.\d+\.\d+|localhost|\[::1\]):)/;
+
 const everyInterface = /^tcp:\/\/(?:\*|0\.0\.0\.0|\[::\]):/;
 /** The maximum length of a host name in the domain name system. */
 const hostLengthMax = 253;
@@ -245,6 +246,8 @@ export function zmqSettings(options: ZmqTransportOptions): ZmqSettings {
   const connectTimeoutMs = integer("connectTimeoutMs", options.connectTimeoutMs ?? 2_000, 1, dayMs);
   const pauseMs = integer("reconnectMs", options.reconnectMs ?? 100, 1, dayMs);
   if (options.security !== undefined) checkSecurity(options.security);
+  for (const [index, { whyGuessable }] of sharedKeysOf(options.security).entries())
+    refuseGuessable(index === 0 ? "The secret" : "A previous secret", whyGuessable, listen);
   if (options.certificates !== undefined) checkCertificateOptions(options.certificates, options.security);
   return {
     ...options,

@@ -25,6 +25,8 @@ export interface SecurityOptions extends KeyPair {
 export interface SharedKeys extends KeyPair {
   /** Keep this key secret. It is independent of the keys for CURVE. */
   readonly tlsKey: string;
+  /** @internal Set if others can guess the secret. The node then listens only on loopback. */
+  readonly whyGuessable?: string;
 }
 
 /** Generates the key pair of one node. */
@@ -40,7 +42,8 @@ const privateKeyHeader = Buffer.from("302e020100300506032b656e04220420", "hex");
 /**
  * Derives the keys of nodes that share a secret. Every process that knows the secret may connect, under any id. Use a long
  * random secret, because an attacker who records traffic can try out short ones. Throws `InvalidOptionError` if it has less
- * than 16 characters. Every character counts, so it warns about quotes, line breaks and placeholders. Takes about 0.1 s.
+ * than 16 characters. Every character counts, so it warns about quotes and line breaks. With a placeholder, a node refuses to
+ * listen for other machines. Takes about 0.1 s.
  */
 export function keysFromSecret(secret: string): SecurityOptions {
   return keysFromSecrets([secret]);
@@ -75,7 +78,9 @@ function derive(secret: string): SharedKeys {
   });
   const { x } = createPublicKey(privateKey).export({ format: "jwk" });
   const publicKey = toZ85(Buffer.from(x!, "base64url"));
-  return { publicKey, secretKey: toZ85(seed), tlsKey: toZ85(bytes.subarray(32)) };
+  const keys = { publicKey, secretKey: toZ85(seed), tlsKey: toZ85(bytes.subarray(32)) };
+  const reason = whyGuessable(secret);
+  return reason === undefined ? keys : { ...keys, whyGuessable: reason };
 }
 
 /** The keys of the node's secrets. A program may have replaced the key pair or the peers, and then they do not count. */
@@ -84,7 +89,7 @@ export function sharedKeysOf(security: SecurityOptions | undefined): readonly Sh
   return [...security.peers.values()].includes(security.publicKey) ? security.shared : [];
 }
 
-/** Only warns: a running cluster may use this very text, and a corrected text would give other keys. */
+/** Only warns, because such a secret does no harm on loopback, and a corrected text would give other keys. */
 function warnOfFlaws(secret: string): void {
   const [guessable, stray] = [whyGuessable(secret), strayPartOf(secret)];
   if (guessable !== undefined)

@@ -1,4 +1,5 @@
 import { unquote } from "@coterie/options";
+import { InvalidOptionError } from "../errors.ts";
 
 const placeholder =
   /(?:replace|change)[\W_]?(?:this|me)|your[\W_](?:\w+[\W_])?secret|secret[\W_](?:goes[\W_])?here|placeholder|same random (?:text|string)|^<[\w -]+>$/i;
@@ -13,6 +14,22 @@ export function whyGuessable(secret: string): string | undefined {
   if (reference.test(text)) return "is a variable or a command that was not replaced with its value";
   if (path.test(text)) return "is the path of a file instead of the file's content";
   return undefined;
+}
+
+/** Matches an address that other machines cannot connect to. */
+export const onThisMachine: RegExp = /^(?:ipc:|tcp:\/\/(?:127\.\d+\.\d+\.\d+|localhost|\[::1\]):)/;
+
+/** Throws if other machines could connect with a secret that they can guess. `reason` is the result of `whyGuessable`. */
+export function refuseGuessable(
+  name: string,
+  reason: string | undefined,
+  listen: string,
+  ErrorClass: new (message: string) => Error = InvalidOptionError,
+): void {
+  if (reason === undefined || onThisMachine.test(listen)) return;
+  throw new ErrorClass(
+    `${name} ${reason}, so others could guess it and read all data. Give all nodes the same random secret, such as the output of "openssl rand -hex 32".`,
+  );
 }
 
 /** What a secret contains that its other copies may lack; undefined if it has nothing of that kind. */

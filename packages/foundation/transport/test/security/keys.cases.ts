@@ -1,6 +1,7 @@
 import { channelId } from "@coterie/node-kit/wire";
-import { generateKeys, keysFromSecret } from "@coterie/transport";
+import { generateKeys, keysFromSecret, keysFromSecrets } from "@coterie/transport";
 import test from "ava";
+import { zmqSettings } from "../../src/options.ts";
 import { fromZ85, keyOf, toZ85 } from "../../src/security/keys.ts";
 import { Proofs } from "../../src/security/proof.ts";
 import { strayPartOf, whyGuessable } from "../../src/security/secret-flaws.ts";
@@ -44,4 +45,19 @@ test("a short secret is refused, and the flaws of others are named", (t) => {
     ["/$3f9a#1c%7e5b%", /^none$/],
   ])
     t.regex(whyGuessable(secret) ?? strayPartOf(secret) ?? "none", flaw);
+});
+
+test("a secret that others can guess is refused, unless only this machine can connect", (t) => {
+  const both = keysFromSecrets(["3f9a1c7e5b2d4860", "$COTERIE_OLD_SECRET"]);
+  const only = (keys) => ({ ...keys, peers: new Map([["*", keys.publicKey]]), shared: [keys] });
+  const [random, guessable] = both.shared.map(only);
+  const check = (security, listen) => () => zmqSettings({ id: "a", listen, security });
+  for (const [security, message] of [
+    [guessable, /The secret is a variable/],
+    [both, /A previous secret is a variable/],
+  ]) {
+    t.throws(check(security, "tcp://192.0.2.1:7101"), { code: "ERR_INVALID_OPTION", message });
+    t.notThrows(check(security, "tcp://127.0.0.1:7101"));
+  }
+  t.notThrows(check(random, "tcp://192.0.2.1:7101"));
 });

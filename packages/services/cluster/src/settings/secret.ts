@@ -2,11 +2,11 @@ import { addressesOfSeed } from "@coterie/gossip";
 import { unquote, warnOfSetting } from "@coterie/node-kit";
 import { fileDisk } from "@coterie/storage";
 import { createZmqTransport, keysFromSecret, whyGuessable } from "@coterie/transport";
+import { refuseGuessable } from "@coterie/transport/internal";
 import { ClusterOptionError } from "../errors.ts";
 
 const setting = "The secret (COTERIE_SECRET)";
 const previousSetting = "The previous secret (COTERIE_PREVIOUS_SECRET)";
-const onThisMachine = /^(?:ipc:|tcp:\/\/(?:127\.|localhost:|\[::1\]:))/;
 /** An empty file. It exists if the node last used its secret without the white space and quotes. */
 const marker = "secret-is-trimmed";
 const answerMs = 2_000;
@@ -17,18 +17,14 @@ interface GivenSecrets {
   readonly previousSecret: string | undefined;
 }
 
-/** Throws `ClusterOptionError` if other machines could connect with a secret that they can guess. */
+/** Applies the transport's rule before the folder is touched, and names the settings. Throws `ClusterOptionError`. */
 export function refuseGuessableSecret(given: GivenSecrets & { readonly listen: string }): void {
   for (const [name, secret] of [
     [setting, given.secret],
     [previousSetting, given.previousSecret],
-  ]) {
-    const reason = typeof secret === "string" ? whyGuessable(secret) : undefined;
-    if (reason !== undefined && !onThisMachine.test(given.listen))
-      throw new ClusterOptionError(
-        `${name} ${reason}, so others could guess it and read all data. Give all nodes the same random secret, such as the output of "openssl rand -hex 32".`,
-      );
-  }
+  ] as const)
+    if (typeof secret === "string")
+      refuseGuessable(name, whyGuessable(secret), given.listen, ClusterOptionError);
 }
 
 /** Returns undefined for an empty text. Throws `ClusterOptionError`. */

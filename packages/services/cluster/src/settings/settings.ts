@@ -222,7 +222,7 @@ export async function settingsAtStart(
   const owner = directory === undefined ? undefined : await folderOwner(directory);
   const isFirstStart = owner === undefined;
   const id = settings.id ?? owner?.id ?? idOfMachine();
-  if (isFirstStart) refuseGuessableSecret(settings);
+  refuseGuessableSecret(settings);
   if (directory !== undefined) {
     const path = checkDataFolder(directory, isFirstStart);
     if (isFirstStart) withoutContext(() => options.log(`${id} starts with a new data folder: ${path}`));

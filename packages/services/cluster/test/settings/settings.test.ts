@@ -153,7 +153,7 @@ test.serial("any new folder in a build's output is refused, unless a link leads 
 });
 
 test.serial(
-  "a secret that others can guess stops a first start, unless only this machine can connect",
+  "a secret that others can guess stops a start, unless only this machine can connect",
   async (t) => {
     enter("placeholder");
     const guide = readFileSync(
@@ -173,8 +173,8 @@ test.serial(
       t.like(await start({ secret: one }), { secret: one });
     t.like(await start({ secret, listen: "tcp://127.0.0.1:*" }), { secret });
     await leaveData("data/coterie", secret);
-    t.regex(said.at(-1)!, /is a placeholder/);
-    t.like(await start({ secret }), { secret });
+    await t.throwsAsync(start({ secret }), { code: "CLUSTER_OPTION", message: /is a placeholder/ });
+    t.like(await start({ secret: trimmed }), { secret: trimmed, isFirstStart: false });
   },
 );
 
