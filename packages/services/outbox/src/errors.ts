@@ -14,7 +14,7 @@ export class OutboxDeliveryError extends Error {
   readonly isFinal: boolean;
   constructor(id: number, queue: string, isFinal: boolean, cause: Error) {
     const next = isFinal
-      ? `It stays in the table: call retry(${id}) or discard(${id})`
+      ? `It stays in the table, and later rows with its key wait: call retry(${id}) or discard(${id})`
       : "The relay will retry";
     super(`Row ${id} of the outbox was not put into ${queue}. ${next}. The reason: ${cause.message}`, {
       cause,

@@ -160,7 +160,7 @@ export async function openOutbox<Client, Done>(
     },
     async discard(id) {
       checkId(id);
-      return table.discard(id, queryMs);
+      return table.discard(id, queryMs).finally(wake);
     },
   };
 }

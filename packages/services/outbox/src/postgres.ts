@@ -94,7 +94,9 @@ export async function openPostgresOutbox(
     // holds no lock, and poolers need no session. The last statement sees all that was committed before it got the lock.
     async write(sql, timeoutMs) {
       const settings = `SET TRANSACTION ISOLATION LEVEL READ COMMITTED; SET LOCAL statement_timeout = ${timeoutMs}`;
-      const config = { text: `${settings}; ${lock}; ${sql}`, types, query_timeout: timeoutMs };
+      // The statistics of an outbox are often outdated, and would then suggest reading the whole table.
+      const plans = "SET LOCAL enable_seqscan = off; SET LOCAL jit = off";
+      const config = { text: `${settings}; ${plans}; ${lock}; ${sql}`, types, query_timeout: timeoutMs };
       return ((await pool.query(config)) as readonly Result[]).at(-1)!.rows;
     },
     text,

@@ -135,17 +135,20 @@ export class TableRelay implements Relay {
     if (!this.#interrupted.signal.aborted) await this.#record().catch((error) => this.#report(error));
   }
 
-  /** Returns whether there were rows. Throws the database's errors. */
+  /** Returns whether there was work. Throws the database's errors. */
   async #relayBatch(): Promise<boolean> {
     const { batchMax, leaseMs } = this.#options;
+    this.#isCutOff = false;
     if (!(await this.#record())) return this.#onBusy();
     this.#counts.polls++;
+    const hasMoved = await this.#table.blockedKeys.step(leaseMs);
     // Counted from before the claim, so that a relay that was suspended does not put rows that it has lost.
     const deadline = this.#host.clock.now() + leaseMs;
     const rows = await this.#table.claim(batchMax, leaseMs);
     if (rows === undefined) return this.#onBusy();
     this.#busySince = undefined;
-    if (rows.length === 0 || this.#interrupted.signal.aborted) return false;
+    if (this.#interrupted.signal.aborted) return false;
+    if (rows.length === 0) return hasMoved;
     await this.#deliver(rows, deadline);
     return !this.#interrupted.signal.aborted && (await this.#record());
   }
@@ -189,7 +192,7 @@ export class TableRelay implements Relay {
         }
         this.#report(new OutboxDeliveryError(row.id, row.queue, outcome.is === "failed", outcome.error));
         if (outcome.is === "postponed") return void postponed.push({ row, error: outcome.error });
-        this.#outcomes.push(table.failed(row, outcome.error));
+        return void this.#outcomes.push(table.failed(row, outcome.error));
       }
     };
     const byKey = Map.groupBy(rows, ({ id, queue, options: { key } }) =>

@@ -1,6 +1,8 @@
 import { type TraceContext, validTraceContext } from "@coterie/service-blocks/internal";
 import { values } from "@coterie/state-machine";
+import { BlockedKeys, blocksRow, failedMark } from "./blocked-keys.ts";
 import { OutboxTableError } from "./errors.ts";
+import { markFailedRows } from "./legacy/failed-rows.ts";
 import { checkMessage, holdMsMax, type MessageOptions } from "./options.ts";
 
 const bodies = values<unknown>();
@@ -118,7 +120,7 @@ export class Layout {
   ${traceColumn} TEXT,
   ${tagsColumn} TEXT
 );
-CREATE INDEX IF NOT EXISTS ${this.#index} ON ${this.name} (held_until);`;
+CREATE INDEX IF NOT EXISTS ${this.#index} ON ${this.name} (held_until, id);`;
   }
 
   /** Throws `OptionError`, and an error if the body cannot be encoded. */
@@ -156,14 +158,17 @@ export function bodyOf({ body }: Row): unknown {
 
 /** Reads and changes the rows of an outbox. Numbers are converted, because drivers return them as strings or bigints too. */
 export class Table {
+  readonly blockedKeys: BlockedKeys;
   readonly #database: Database;
   readonly #name: string;
   readonly #now: string;
+  #isConverted = false;
 
   constructor(database: Database, { name, dialect }: Layout) {
     this.#database = database;
     this.#name = name;
     this.#now = dialect.now;
+    this.blockedKeys = new BlockedKeys(database, name);
   }
 
   /** Throws `OutboxTableError`. */
@@ -185,28 +190,22 @@ export class Table {
   }
 
   /**
-   * Claims the oldest rows that are free. A row is not free while it is held, while an earlier row with its key is held, or
-   * while a row of its queue is held after an error. There is no cursor, because rows do not commit in the order of their ids.
-   * Undefined if the database is busy.
+   * Claims the oldest rows that are free. A row is not free while it is held, while an earlier row with its key is held or
+   * has failed, or while a row of its queue is held after an error. There is no cursor, because rows do not commit in the order
+   * of their ids. Undefined if the database is busy.
    */
   async claim(count: number, leaseMs: number): Promise<readonly Row[] | undefined> {
     const [table, now] = [this.#name, this.#now];
     // A read would fix the snapshot of the application's transaction, whose first write could then fail.
     if (this.#database.isInUse?.()) return undefined;
+    if (!this.#isConverted)
+      for await (const { range } of this.#ranges(0, leaseMs))
+        if (!(await markFailedRows(this.#database, table, range, leaseMs))) return undefined;
+    this.#isConverted = true;
     // An idle relay only reads.
     const candidates = await this.#candidates(leaseMs);
-    if (candidates === undefined) return [];
-    const free = `WITH outbox$held AS MATERIALIZED (
-        SELECT id, queue, key, error FROM ${table} WHERE ${this.#isHeld}
-      )
-      SELECT id, length(body) AS bytes FROM ${table} AS one
-      WHERE ${candidates}
-        AND id NOT IN (SELECT id FROM outbox$held)
-        AND queue NOT IN (SELECT queue FROM outbox$held WHERE error IS NOT NULL)
-        AND NOT EXISTS (
-          SELECT 1 FROM outbox$held AS held WHERE held.queue = one.queue AND held.key = one.key AND held.id < one.id
-        )
-      ORDER BY id LIMIT ${count}`;
+    if (candidates === undefined || !(await this.blockedKeys.hasUnmarked(leaseMs))) return [];
+    const free = this.#free(candidates, count, await this.blockedKeys.exceed(scanMax, leaseMs));
     const claimed = await this.#database.write(
       `UPDATE ${table} SET held_until = ${now} + ${leaseMs}, attempts = attempts + 1, tried_at = coalesce(tried_at, ${now})
       WHERE id IN (
@@ -225,6 +224,27 @@ export class Table {
     return rows.map((row) => rowOf(row, attempts.get(Number(row.id))!));
   }
 
+  /** The query for the oldest free rows among the candidates. */
+  #free(candidates: string, count: number, hasBacklog: boolean): string {
+    const oldest = (where: string, order: string): string => `
+      SELECT id, length(body) AS bytes FROM ${this.#name} AS one
+      WHERE ${where} AND failed_at IS NULL
+        AND id NOT IN (SELECT id FROM outbox$held)
+        AND queue NOT IN (SELECT queue FROM outbox$held WHERE error IS NOT NULL)
+        AND NOT EXISTS (
+          SELECT 1 FROM outbox$held AS held WHERE held.queue = one.queue AND held.key = one.key AND held.id < one.id
+        )
+        AND NOT EXISTS (SELECT 1 FROM outbox$blocked AS blocked WHERE ${blocksRow})
+      ORDER BY ${order} LIMIT ${count}`;
+    // Both orders keep the database from reading the backlog of blocked keys by its ids.
+    const aroundBacklog = `SELECT * FROM (${oldest("held_until BETWEEN 0 AND 0", "held_until, id")}) AS unheld
+      UNION ALL SELECT * FROM (${oldest(`held_until BETWEEN 1 AND ${Number.MAX_SAFE_INTEGER}`, "id + 0")}) AS expired
+      ORDER BY id LIMIT ${count}`;
+    return `WITH RECURSIVE ${this.blockedKeys.definition},
+      outbox$held AS MATERIALIZED (SELECT id, queue, key, error FROM ${this.#name} WHERE ${this.#isHeld})
+      ${hasBacklog ? aroundBacklog : oldest(candidates, "id")}`;
+  }
+
   /** A hold that ends later than any relay may ask for means that the clock was set back. */
   get #isHeld(): string {
     return `held_until > ${this.#now} AND held_until <= ${this.#now} + ${2 * holdMsMax}`;
@@ -236,7 +256,8 @@ export class Table {
    */
   async #candidates(timeoutMs: number): Promise<string | undefined> {
     const database = this.#database;
-    let open = "failed_at IS NULL";
+    // Marked rows count, because another relay may free them before the claim.
+    let open = "(failed_at IS NULL OR held_until + 0 < 0)";
     if (database.pause !== undefined) {
       const sql = `SELECT DISTINCT queue FROM ${this.#name} WHERE ${this.#isHeld} AND error IS NOT NULL`;
       const held = await database.query([sql, []], timeoutMs);
@@ -284,7 +305,10 @@ export class Table {
 
   /** The statement that marks a row as failed. */
   failed(row: Row, error: Error): string {
-    return this.#update([row], `held_until = 0, failed_at = ${this.#now}, error = ${this.#reason(error)}`);
+    return this.#update(
+      [row],
+      `held_until = ${failedMark}, failed_at = ${this.#now}, error = ${this.#reason(error)}`,
+    );
   }
 
   /** Changes only rows that no other relay has claimed since. */

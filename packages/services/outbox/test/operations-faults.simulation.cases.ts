@@ -20,7 +20,7 @@ const layout = new Layout("outbox", {
 
 /** The statement's effect, such as "UPDATE held_until attempts". */
 const nameOf = (sql) =>
-  /^DELETE|^SELECT [\w*]+|attempts \+|failed_at = |error = |held_until = 0/.exec(sql)[0];
+  /^DELETE|^SELECT [\w*]+|attempts \+|failed_at = |error = |held_until = \w+/.exec(sql)[0];
 
 /**
  * Each node runs a relay. The database is SQLite with the world's clock. Its writers choose the ids of their rows, so rows can
@@ -70,20 +70,28 @@ async function prepare(nodes) {
   const { commit, sqlite } = scene;
   for (const id of [2, 3, 4, 7]) commit(id, "message", "mail", id, { key: "ann" });
   commit(5, "task", "resize", 5, { priority: 3 });
-  commit(6, "message", "mail", "damaged", { key: "ann" });
+  commit(6, "message", "post", "damaged", { key: "ann" });
+  commit(8, "message", "post", 8, { key: "ann" });
   sqlite.exec("UPDATE outbox SET body = substr(body, 1, 3) WHERE id = 6");
   return scene;
 }
 
-/** Waits for the relays. The transaction with the lowest id commits last, and no row follows it. */
+/**
+ * Waits for the relays. The transaction with the lowest id commits last, and no row follows it. An operator then deletes the
+ * failed row, which frees the row behind it.
+ */
 async function call({ host }, scene) {
-  while (scene.rows("failed_at IS NULL").length > 0) await sleep(host, 100);
-  if (!scene.isComplete) scene.commit(1, "message", "mail", 1);
-  scene.isComplete = true;
+  while (scene.rows("failed_at IS NULL AND id <> 8").length > 0) await sleep(host, 100);
+  if (scene.blocked === undefined) {
+    scene.blocked = [scene.rows("true"), scene.rows("failed_at IS NOT NULL AND error LIKE '%damaged%'")];
+    scene.commit(1, "message", "mail", 1);
+    scene.sqlite.exec("DELETE FROM outbox WHERE id = 6");
+  }
   while (scene.rows("failed_at IS NULL").length > 0) await sleep(host, 100);
 }
 
-async function check(_, { world, rows, errors }) {
+async function check(_, { world, rows, errors, blocked }) {
+  deepEqual(blocked, [[6, 8], [6]]);
   ok(world.now < 6_000, "the rows have waited much longer than a lease and a slow step");
   const isDelivered = async ({ queues }) => {
     const [mail, resize] = ["mail", "resize"].map((name) => queues.existing(name));
@@ -95,7 +103,7 @@ async function check(_, { world, rows, errors }) {
     const tasks = await listed(resize);
     deepEqual(tasks, [[{ input: 5, idempotencyKey: tasks[0]?.[0].idempotencyKey }, undefined, 3]]);
     for (const queue of [mail, resize]) equal((await queue.options()).rememberMs, 86_400_000);
-    deepEqual([rows("true"), rows("failed_at IS NOT NULL AND error LIKE '%damaged%'")], [[6], [6]]);
+    deepEqual([await listed(queues.existing("post")), rows("true")], [[[8, "ann", 0]], []]);
   };
   // A relay that was held back may still act.
   await settles(world, "n1", isDelivered, { withinMs: 0, idleMs: 2_600 });

@@ -129,6 +129,18 @@ test("retry and discard change only a failed row, which then counts as new", asy
   for (const call of [outbox.retry, outbox.discard]) await t.throwsAsync(call("1"), { name: "OptionError" });
 });
 
+test("the rows behind a failed row are marked, and the relay then only reads", async (t) => {
+  const scene = await open();
+  scene.write([1, 2, 3], { key: "a" });
+  scene.put = () => Promise.reject(errorNamed("OptionError"));
+  scene.relay();
+  await scene.clock.pass(100);
+  const verbs = new Set();
+  scene.statement = (sql, real) => verbs.add(sql.split(" ")[0]) && real();
+  await scene.clock.pass(5_000);
+  t.deepEqual([scene.puts, scene.rows("held_until = -1"), [...verbs]], [[1], [1, 2, 3], ["SELECT"]]);
+});
+
 test("a relay puts no row after its lease, which counts from before the claim", async (t) => {
   const scene = await open();
   const limits = [];
@@ -145,7 +157,8 @@ test("the outcomes of a batch are recorded before the next claim, although the d
     for (const pattern of [/^DELETE/, /failed_at = /, /error = '/, /held_until = 0 /]) {
       const scene = await open();
       let faults = 2;
-      scene.write(["good", "bad", "later", "untried"], { key: "a" });
+      scene.write(["good", "bad"], { key: "a" });
+      scene.write(["later", "untried"], { key: "b" });
       scene.put = (body) =>
         ({
           bad: () => Promise.reject(errorNamed("OptionError")),

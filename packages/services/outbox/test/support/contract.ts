@@ -267,7 +267,7 @@ export function contract(kind, database) {
     );
   });
 
-  it("rows that can never be delivered stay in the table, and block no others", async (t, {
+  it("rows that can never be delivered stay in the table, and rows without a key pass them", async (t, {
     name,
     outbox,
     relay,
@@ -276,7 +276,7 @@ export function contract(kind, database) {
     errors,
   }) => {
     await queues.open(name, { bytesMax: 5_000 });
-    await write(["damaged", "x".repeat(2_000_000), "y".repeat(5_000), "good"], { key: "k" });
+    await write(["damaged", "x".repeat(2_000_000), "y".repeat(5_000), "good"]);
     await database.run(`UPDATE ${name} SET body = substr(body, 1, 3) WHERE id = 1`);
     relay();
     t.deepEqual(await arrived(), ["good"]);
@@ -289,7 +289,7 @@ export function contract(kind, database) {
       errors.map(({ id, isFinal }) => isFinal && id),
       [1, 2, 3],
     );
-    t.like(await outbox.failed({ after: 1, limit: 1 }), [{ id: 2, queue: name, key: "k" }]);
+    t.like(await outbox.failed({ after: 1, limit: 1 }), [{ id: 2, queue: name }]);
     await queues.open(name, { bytesMax: 50_000 });
     t.deepEqual(
       [await outbox.retry(3), await outbox.discard(2), await outbox.discard(2)],
@@ -297,6 +297,56 @@ export function contract(kind, database) {
     );
     t.is((await arrived()).length, 2);
     t.deepEqual(await outbox.counts(), { waiting: 0, failed: 1, oldestMs: 0 });
+  });
+
+  for (const way of ["retry", "discard", "a DELETE"])
+    it(`a failed row holds back only its key, until ${way}`, async (t, {
+      name,
+      outbox,
+      relay,
+      write,
+      arrived,
+    }) => {
+      await queues.open(name, { bytesMax: 5_000 });
+      const large = "y".repeat(5_000);
+      await write([1, large, 3, 4], { key: "k" });
+      await write(["same key, other queue"], { key: "k" }, `${name}.other`);
+      await write(["other"], { key: "other" });
+      for (const batchMax of [3, 100]) relay({ batchMax });
+      t.deepEqual((await arrived(2)).toSorted(), [1, "other"]);
+      // The row fails again.
+      t.true(await outbox.retry(2));
+      await write([5], { key: "k" });
+      await write(["no key"]);
+      t.is((await arrived(3)).length, 3);
+      await queues.open(name, { bytesMax: 50_000 });
+      await (way === "a DELETE" ? database.run(`DELETE FROM ${name} WHERE id = 2`) : outbox[way](2));
+      await write([6], { key: "k" });
+      t.deepEqual((await arrived()).slice(3), [...(way === "retry" ? [large] : []), 3, 4, 5, 6]);
+    });
+
+  it("in a table of 1.x, other keys pass a long backlog behind a failed row, which then keeps its order", async (t, {
+    name,
+    outbox,
+    relay,
+    write,
+    arrived,
+  }) => {
+    await database.run(`DROP INDEX ${name}_held; CREATE INDEX ${name}_held ON ${name} (held_until)`);
+    await write([1, 2, 3, "rest"], { key: "k" });
+    await database.run(`WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 6000)
+      INSERT INTO ${name} (kind, queue, key, body) SELECT kind, queue, key, body FROM n, ${name} WHERE id = 4;
+      UPDATE ${name} SET failed_at = 1, error = 'refused' WHERE id IN (1, 3, 4)`);
+    await write(["a", "b", "c"], { key: "other" });
+    // Another relay has claimed this row, and was killed.
+    await database.run(`UPDATE ${name} SET held_until = 5 WHERE id = 6006`);
+    relay();
+    t.deepEqual(await arrived(6_001), ["a", "b", "c"]);
+    await write(["d"], { key: "other" });
+    await outbox.retry(3);
+    t.is((await arrived(6_002)).length, 4);
+    await outbox.retry(1);
+    t.deepEqual(await arrived(6_000), ["a", "b", "c", "d", 1, 2, 3]);
   });
 
   it("a full queue holds back only its own rows", async (t, {
