@@ -1,5 +1,5 @@
 import type { Clock, NodeId, Wait } from "@coterie/host";
-import type { Invariant, Suite } from "@coterie/simulation";
+import { faultKinds, type Invariant, type Suite } from "@coterie/simulation";
 import { createMutex, type Mutex, type MutexOptions } from "../src/index.ts";
 
 /** A participant, and whether it holds the lock. */
@@ -45,7 +45,9 @@ export const suite: Suite<Member, Call> = {
     return { mutex: await createMutex(host, options), clock: host.clock, isInside: false };
   },
   workload: { draw: (random) => random.between(0, 50), perform: work, probe: 1 },
+  faults: faultKinds.filter((kind) => kind !== "rot"),
   heals: "all",
+  healsLostDisks: () => true,
   isChief: ({ isInside }) => isInside,
   invariants: () => [exclusion()],
 };

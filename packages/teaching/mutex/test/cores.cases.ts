@@ -11,11 +11,11 @@ const idsOf = (n) => Array.from({ length: n }, (_, i) => `n${i + 1}`);
 
 function network(Core, n, seed, options = {}) {
   const nodes = idsOf(n);
-  const create = (id, epoch, stored) =>
+  const create = (id, process, stored) =>
     new Core({
       id,
       nodes,
-      epoch,
+      process,
       resendIntervalMs,
       hopIntervalMs: 5,
       lostAfterMs: 2_000,
@@ -159,10 +159,9 @@ for (const [name, Core] of Object.entries(byPermission)) {
 }
 
 test("Maekawa: a node returns a grant only if its current request has failed and the arbiter wants the grant back", (t) => {
-  const core = new MaekawaCore({ id: "n1", nodes: idsOf(4), epoch: 1, resendIntervalMs });
+  const core = new MaekawaCore({ id: "n1", nodes: idsOf(4), process: 1, resendIntervalMs });
   // Its own arbiter grants nothing before the other nodes have confirmed that they hold no earlier grant.
-  for (const id of ["n2", "n3", "n4"])
-    core.receive(id, { epoch: 1, kind: { $case: "recalled", value: true } }, 0);
+  for (const id of ["n2", "n3", "n4"]) core.receive(id, { kind: { $case: "recalled", value: true } }, 0);
   let request = {};
   const enter = () => {
     core.enter(0);
@@ -170,7 +169,7 @@ test("Maekawa: a node returns a grant only if its current request has failed and
   };
   /** Returns the nodes to which a grant is returned. */
   const receive = (from, $case, grant = 0) => {
-    core.receive(from, { epoch: 1, kind: { $case, value: { ...request, grant } } }, 0);
+    core.receive(from, { kind: { $case, value: { ...request, grant } } }, 0);
     return core.drain().flatMap(({ to, message }) => (message?.kind.$case === "yield" ? [to] : []));
   };
   enter();

@@ -11,7 +11,7 @@ const idsOf = (n: number): NodeId[] => Array.from({ length: n }, (_, i) => `n${S
 function messagesOf(Core: new (options: MutexCoreOptions) => MutexCore, n: number): number {
   const nodes = idsOf(n);
   const cores = new Map(
-    nodes.map((id) => [id, new Core({ id, nodes, epoch: 1, resendIntervalMs: 1_000 })] as const),
+    nodes.map((id) => [id, new Core({ id, nodes, process: 1, resendIntervalMs: 1_000 })] as const),
   );
   let inside = false;
   const carry = (): void => {

@@ -5,6 +5,7 @@ import { depth } from "@coterie/test-support";
 import test from "ava";
 import { suite as mutex } from "../simulation/mutex.suite.ts";
 import { suite as healthy } from "../simulation/mutex-healthy.suite.ts";
+import { suite as restarts } from "../simulation/mutex-restarts.suite.ts";
 import { suite as tokenRing } from "../simulation/token-ring.suite.ts";
 import { createMutex, type Held, type Mutex, type MutexOptions } from "../src/index.ts";
 
@@ -48,7 +49,7 @@ for (const algorithm of algorithms) {
   });
 }
 
-for (const { name, ...suite } of [mutex, tokenRing])
+for (const { name, ...suite } of [mutex, tokenRing, restarts])
   test(`${name}: one holder at a time in worlds with faults`, async (t) => {
     for (let seed = 1; seed <= depth(6); seed++) {
       const report = await simulate({ ...suite, name, seed, twice: seed === 1 });
@@ -127,4 +128,59 @@ test("token-ring: a running node writes its damaged generation again", async (t)
   w.platter("n1").remove("mutex/m");
   await w.runFor(500);
   t.falsy(w.platter("n1").find("mutex/m"), "a closed lock writes nothing");
+});
+
+for (const algorithm of algorithms) {
+  for (const disk of ["their disks", "new disks"])
+    test(`${algorithm}: a holder stays the only one if all others restart with ${disk}`, async (t) => {
+      const w = world(algorithm, 3);
+      const others = ["n2", "n3"];
+      // Their epochs are then higher than those of a new disk.
+      for (const id of others) {
+        await w.runFor(300);
+        w.crash(id);
+        w.start(id);
+      }
+      const held = await take(w, "n1");
+      for (const id of others) w.crash(id);
+      if (disk === "new disks") for (const id of others) w.wipe(id);
+      for (const id of others) w.start(id);
+      let hasEntered = false;
+      await w.runFor(50);
+      w.on("n2", (node) => void node.acquire().then(() => (hasEntered = true)));
+      await w.runFor(8_000);
+      t.deepEqual([hasEntered, held.signal.aborted], [false, false]);
+      w.on("n1", () => held[Symbol.dispose]());
+      t.true(await w.until(() => hasEntered, 15_000));
+    });
+
+  test(`${algorithm}: nodes with different lists refuse the lock, until the lists agree`, async (t) => {
+    let lists = { n3: ["n2", "n3"] };
+    const w = new World<Mutex>({
+      seed: 1,
+      nodes: 3,
+      start: (host, ids) => createMutex(host, { nodes: lists[host.id] ?? ids, algorithm }),
+    });
+    for (const id of w.ids)
+      await t.throwsAsync(
+        w.call(id, (node) => node.acquire()),
+        { name: "OptionError", message: /other nodes .* on n[23]/ },
+      );
+    lists = { n3: ["n3", "n1", "n2"] };
+    w.crash("n3");
+    w.start("n3");
+    await w.runFor(500);
+    await t.notThrowsAsync(take(w, "n1"));
+  });
+}
+
+test("token ring: nodes that all start, or all restart, do not wait for lostAfterMs", async (t) => {
+  const w = world("token-ring", 3);
+  for (const _ of [1, 2]) {
+    const since = w.now;
+    await take(w, "n3");
+    t.true(w.now - since < 1_000);
+    for (const id of w.ids) w.crash(id);
+    for (const id of w.ids) w.start(id);
+  }
 });

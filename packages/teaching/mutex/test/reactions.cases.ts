@@ -4,7 +4,7 @@ import { TokenRingCore } from "../src/core/token-ring-core.ts";
 /** Node b of a, b and c. */
 function create(joined = 0) {
   const times = { resendIntervalMs: 100, hopIntervalMs: 5, lostAfterMs: 2_000 };
-  return new TokenRingCore({ ...times, id: "b", nodes: ["a", "b", "c"], epoch: 1, joined });
+  return new TokenRingCore({ ...times, id: "b", nodes: ["a", "b", "c"], process: 1, joined });
 }
 
 const token = (generation, hop, ring = ["a", "b", "c"]) => ({
@@ -61,10 +61,10 @@ const reactions = {
     "token 3.5": ["a taken 3.5, persist", true],
     "token 3.8": ["a taken 3.8, persist", true],
     "token 4.1": ["a taken 4.1, persist", true],
-    "seek 3": ["persist, a join 3", false],
+    "seek 3": ["", false],
     "join 3": ["", false],
     "seen 3": ["", false],
-    "seek 4": ["persist, a join 4", false],
+    "seek 4": ["", false],
     "join 4": ["", false],
     "seen 4": ["", false],
   },
@@ -74,10 +74,10 @@ const reactions = {
     "token 3.5": ["a taken 3.5", false],
     "token 3.8": ["a taken 3.8", false],
     "token 4.1": ["a taken 4.1, persist", true],
-    "seek 3": ["a seen 3", false],
+    "seek 3": ["", false],
     "join 3": ["", false],
     "seen 3": ["", false],
-    "seek 4": ["persist, a join 4", false],
+    "seek 4": ["", false],
     "join 4": ["", false],
     "seen 4": ["", false],
   },
@@ -185,9 +185,10 @@ test("token ring: of two nodes that propose the same generation, the lower id co
 test("token ring: a proposal is repeated only at nodes that have not joined", (t) => {
   const nodes = ["a", "b", "c", "d", "e"];
   const core = new TokenRingCore({
-    ...{ id: "a", nodes, epoch: 1, joined: 0 },
+    ...{ id: "a", nodes, process: 1, joined: 0 },
     ...{ resendIntervalMs: 100, hopIntervalMs: 5, lostAfterMs: 2_000 },
   });
+  for (const id of nodes) core.receive(id, { kind: { $case: "started", value: false } }, 0);
   core.advance(0);
   t.deepEqual(effectsOf(core, 0), ["b seek 1", "c seek 1", "d seek 1", "e seek 1"]);
   core.receive("c", { kind: { $case: "join", value: 1 } }, 50);

@@ -2,8 +2,7 @@ import { createLamportClock, type LamportClock } from "@coterie/clocks";
 import type { NodeId } from "@coterie/host";
 import type { Message, Request } from "../gen/mutex.ts";
 import { Arbiter } from "./arbiter.ts";
-import { Epochs } from "./epochs.ts";
-import type { MutexCore, MutexCoreOptions, MutexEffect } from "./mutex-core.ts";
+import type { Algorithm, MutexCoreOptions, MutexEffect } from "./mutex-core.ts";
 import { quorumOf } from "./quorum.ts";
 import { isSame } from "./request-order.ts";
 
@@ -14,11 +13,10 @@ type Kind = NonNullable<Message["kind"]>;
  * quorums share an arbiter, which grants one request at a time. To avoid deadlocks, a node whose request has failed at an
  * arbiter returns its other grants if earlier requests need them.
  */
-export class MaekawaCore implements MutexCore {
+export class MaekawaCore implements Algorithm {
   readonly #options: MutexCoreOptions;
   readonly #quorum: readonly NodeId[];
   readonly #clock: LamportClock;
-  readonly #epochs: Epochs = new Epochs();
   readonly #arbiter: Arbiter;
   #request: Request | undefined;
   #isInside = false;
@@ -50,8 +48,8 @@ export class MaekawaCore implements MutexCore {
   }
 
   enter(now: number): void {
-    const { id, epoch } = this.#options;
-    this.#request = { time: this.#clock.tick().time, node: id, epoch, grant: 0 };
+    const { id, process } = this.#options;
+    this.#request = { time: this.#clock.tick().time, node: id, process, grant: 0 };
     this.#ask(now);
     this.#handleOwn();
   }
@@ -74,19 +72,15 @@ export class MaekawaCore implements MutexCore {
     this.#handleOwn();
   }
 
-  receive(from: NodeId, { epoch, kind, arbiterEpoch }: Message, _now: number): void {
+  receive(from: NodeId, { kind }: Message, _now: number): void {
     if (kind === undefined || from === this.#options.id || !this.#options.nodes.includes(from)) return;
-    const heard = this.#epochs.observe(from, epoch);
-    if (heard === "old") return;
-    if (heard === "new") this.#onRestart(from);
-    // This answer was for an earlier process of this node. Its sender may have got a grant since then.
-    if (arbiterEpoch !== undefined && arbiterEpoch !== this.#options.epoch) return;
     this.#handleMessage(from, kind);
     this.#handleOwn();
   }
 
-  /** Called when an arbiter has restarted and has forgotten its grants. The arbiter uses `recall` to find grants in use. */
-  #onRestart(arbiter: NodeId): void {
+  /** An arbiter that has restarted has forgotten its grants. It uses `recall` to find grants in use. */
+  meet(arbiter: NodeId, _hasRestarted: boolean, now: number): void {
+    this.#resendAt = now;
     this.#yielded.delete(arbiter);
     if (!this.#isInside) this.#grants.delete(arbiter);
   }
@@ -160,9 +154,7 @@ export class MaekawaCore implements MutexCore {
   #tell(to: NodeId, kind: Kind): void {
     if (to === this.#options.id) return void this.#ownMessages.push(kind);
     this.sent++;
-    const message: Message = { epoch: this.#options.epoch, kind };
-    if (kind.$case === "recalled" || kind.$case === "yield") message.arbiterEpoch = this.#epochs.latestOf(to);
-    this.#effects.push({ type: "send", to, message });
+    this.#effects.push({ type: "send", to, message: { kind } });
   }
 
   #handleOwn(): void {

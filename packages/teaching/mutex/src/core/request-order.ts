@@ -1,5 +1,4 @@
 import type { Request } from "../gen/mutex.ts";
-import { compareEpochs } from "./epochs.ts";
 
 /** Lamport's total order: the earlier request comes first; ties are decided by node id. */
 export function comesBefore(one: Request, other: Request): boolean {
@@ -8,11 +7,11 @@ export function comesBefore(one: Request, other: Request): boolean {
 
 export function isSame(one: Request | undefined, other: Request | undefined): boolean {
   return (
-    one !== undefined && one.time === other?.time && one.node === other.node && one.epoch === other.epoch
+    one !== undefined && one.time === other?.time && one.node === other.node && one.process === other.process
   );
 }
 
-/** Whether `one` is the later of two requests from the same node. */
+/** Whether `one` is the later of two requests from the same process. */
 export function isLater(one: Request, other: Request): boolean {
-  return one.epoch !== other.epoch ? compareEpochs(one.epoch, other.epoch) > 0 : one.time > other.time;
+  return one.process === other.process && one.time > other.time;
 }

@@ -1,19 +1,17 @@
 import { createLamportClock, type LamportClock } from "@coterie/clocks";
 import type { NodeId } from "@coterie/host";
 import type { Message, Request } from "../gen/mutex.ts";
-import { Epochs } from "./epochs.ts";
-import type { MutexCore, MutexCoreOptions, MutexEffect } from "./mutex-core.ts";
+import type { Algorithm, MutexCoreOptions, MutexEffect } from "./mutex-core.ts";
 import { comesBefore, isSame } from "./request-order.ts";
 
 /**
  * Ricart and Agrawala's algorithm: a node asks all others, and gets the lock once each has replied. A node that has the lock,
  * or an earlier request, replies when it releases the lock. Silence is not consent: one failed node blocks all.
  */
-export class RicartAgrawalaCore implements MutexCore {
+export class RicartAgrawalaCore implements Algorithm {
   readonly #options: MutexCoreOptions;
   readonly #others: readonly NodeId[];
   readonly #clock: LamportClock;
-  readonly #epochs: Epochs = new Epochs();
   /** This node's request, until it releases the lock. */
   #request: Request | undefined;
   /** Nodes that have not replied yet; empty while this node has the lock. */
@@ -30,8 +28,8 @@ export class RicartAgrawalaCore implements MutexCore {
   }
 
   enter(now: number): void {
-    const { id, epoch } = this.#options;
-    this.#request = { time: this.#clock.tick().time, node: id, epoch, grant: 0 };
+    const { id, process } = this.#options;
+    this.#request = { time: this.#clock.tick().time, node: id, process, grant: 0 };
     for (const other of this.#others) this.#missing.add(other);
     this.#ask(now);
     this.#enterIfAll();
@@ -49,18 +47,15 @@ export class RicartAgrawalaCore implements MutexCore {
     if (now >= this.deadline) this.#ask(now);
   }
 
-  receive(from: NodeId, { epoch, kind }: Message, now: number): void {
+  receive(from: NodeId, { kind }: Message, _now: number): void {
     if (!this.#others.includes(from)) return;
-    const heard = this.#epochs.observe(from, epoch);
-    if (heard === "old") return;
-    if (heard === "new") this.#onRestart(from, now);
     if (kind?.$case === "request") this.#onRequest(from, kind.value);
     if (kind?.$case === "reply" && isSame(kind.value, this.#request) && this.#missing.delete(from))
       this.#enterIfAll();
   }
 
   /** Asks a restarted node again: it has forgotten its reply, and its next request may have an earlier time. */
-  #onRestart(node: NodeId, now: number): void {
+  meet(node: NodeId, _hasRestarted: boolean, now: number): void {
     if (this.#missing.size === 0) return;
     this.#missing.add(node);
     this.#ask(now);
@@ -88,7 +83,7 @@ export class RicartAgrawalaCore implements MutexCore {
 
   #send(to: NodeId, kind: NonNullable<Message["kind"]>): void {
     this.sent++;
-    this.#effects.push({ type: "send", to, message: { epoch: this.#options.epoch, kind } });
+    this.#effects.push({ type: "send", to, message: { kind } });
   }
 
   drain(): readonly MutexEffect[] {

@@ -1,6 +1,6 @@
 import type { NodeId } from "@coterie/host";
 import type { Message, Token, Turn } from "../gen/mutex.ts";
-import type { MutexCore, MutexCoreOptions, MutexEffect } from "./mutex-core.ts";
+import type { Algorithm, MutexCoreOptions, MutexEffect } from "./mutex-core.ts";
 
 export interface TokenRingOptions extends MutexCoreOptions {
   /** The latest generation of the token that this node had joined before its restart; 0 for none. */
@@ -26,7 +26,7 @@ function isLater(one: Turn, other: Turn): boolean {
  * while, they create a new token of the next generation, which is passed among the nodes that are up. A node that was paused or
  * disconnected may still have the old token. It learns that it is no longer the only holder when the new token arrives.
  */
-export class TokenRingCore implements MutexCore {
+export class TokenRingCore implements Algorithm {
   readonly #options: TokenRingOptions;
   readonly #others: readonly NodeId[];
   /** The latest generation that this node has joined, and the latest generation recorded on disk. */
@@ -55,6 +55,9 @@ export class TokenRingCore implements MutexCore {
   #heartbeatAt = 0;
   /** When this node next asks to be added to the ring. */
   #askAt = Number.POSITIVE_INFINITY;
+  /** The nodes that may have held the lock since before this node's start. */
+  readonly #mayHold: Set<NodeId>;
+  #startedAt: number | undefined;
   #effects: MutexEffect[] = [];
   sent = 0;
 
@@ -62,6 +65,7 @@ export class TokenRingCore implements MutexCore {
     const { id, nodes, joined } = options;
     this.#options = options;
     this.#others = nodes.filter((node) => node !== id);
+    this.#mayHold = new Set(this.#others);
     this.#joined = joined;
     this.#stored = joined;
     this.#void = joined;
@@ -92,7 +96,16 @@ export class TokenRingCore implements MutexCore {
     if (now < this.#wakeAt) return;
     if (this.#isInside) this.#sendHeartbeat(now);
     else if (this.#token) this.#pass(now);
+    else if (this.#isTooYoung(now)) this.#askAtStart(now);
     else this.#seek(now);
+  }
+
+  meet(node: NodeId, hasRestarted: boolean, now: number): void {
+    if (this.#isTooYoung(now)) this.#send(node, { $case: "started", value: true });
+    if (!hasRestarted) return;
+    this.#joining.delete(node);
+    // The earlier process may have taken this turn. With a new disk, the node would take it again.
+    if (this.#inTransit?.to === node) this.#inTransit = undefined;
   }
 
   receive(from: NodeId, { kind }: Message, now: number): void {
@@ -103,7 +116,36 @@ export class TokenRingCore implements MutexCore {
     else if (kind.$case === "join") this.#onJoin(from, kind.value, now);
     else if (kind.$case === "seen") this.#onSeen(from, kind.value, now);
     else if (kind.$case === "admit") this.#newcomers.add(from);
+    else if (kind.$case === "started") this.#onStarted(from, kind.value, now);
     if (this.#lastTurn.generation < this.#latest) this.#askSoon(now);
+  }
+
+  // --- The start --------------------------------------------------------------------------------------------------------
+
+  /**
+   * Whether this node has run too briefly to miss the token. It then neither proposes nor joins a new one, unless all other nodes
+   * have had no token since their own start.
+   */
+  #isTooYoung(now: number): boolean {
+    this.#startedAt ??= now;
+    return (
+      this.#mayHold.size > 0 &&
+      this.#seenAt === Number.NEGATIVE_INFINITY &&
+      now < this.#startedAt + this.#options.lostAfterMs
+    );
+  }
+
+  #askAtStart(now: number): void {
+    this.#wakeAt = now + this.#options.resendIntervalMs;
+    for (const to of this.#mayHold) this.#send(to, { $case: "started", value: true });
+  }
+
+  #onStarted(from: NodeId, isAsking: boolean, now: number): void {
+    if (isAsking && this.#lastTurn.generation > 0) this.#newcomers.add(from);
+    else if (isAsking) this.#send(from, { $case: "started", value: false });
+    if (!this.#isTooYoung(now)) return;
+    this.#mayHold.delete(from);
+    if (this.#mayHold.size === 0) this.#wakeAt = now;
   }
 
   // --- The token goes round ---------------------------------------------------------------------------------------------
@@ -239,6 +281,7 @@ export class TokenRingCore implements MutexCore {
   }
 
   #onSeek(from: NodeId, generation: number, now: number): void {
+    if (this.#isTooYoung(now)) return;
     const isRepeated = generation === this.#joined && from === this.#joinedFor;
     if (isRepeated && this.#token === undefined) {
       if (this.#stored >= generation) this.#send(from, { $case: "join", value: generation });
@@ -288,7 +331,7 @@ export class TokenRingCore implements MutexCore {
 
   #sending(to: NodeId, kind: NonNullable<Message["kind"]>): MutexEffect {
     this.sent++;
-    return { type: "send", to, message: { epoch: this.#options.epoch, kind } };
+    return { type: "send", to, message: { kind } };
   }
 
   #send(to: NodeId, kind: NonNullable<Message["kind"]>): void {

@@ -6,14 +6,16 @@ import {
   type MetricsDescription,
   nextOpening,
   OptionError,
+  processIdOf,
+  seededRandom,
   type Wait,
   Waiting,
 } from "@coterie/host";
 import { type Chosen, closable, refuseUnknown, requireHost, type WaitFailures } from "@coterie/node-kit";
 import { type AtomicFile, openAtomicFile } from "@coterie/storage";
-import { epochOf } from "../core/epochs.ts";
 import { MaekawaCore } from "../core/maekawa-core.ts";
-import type { MutexCore, OwnEffect } from "../core/mutex-core.ts";
+import type { Algorithm, OwnEffect } from "../core/mutex-core.ts";
+import { Peers } from "../core/peers.ts";
 import { RicartAgrawalaCore } from "../core/ricart-agrawala-core.ts";
 import { TokenRingCore } from "../core/token-ring-core.ts";
 import { ExpelledError, NotEnteredError } from "../errors.ts";
@@ -29,8 +31,8 @@ export interface Held extends Disposable {
 /** One node's access to a lock. */
 export interface Mutex extends AsyncDisposable {
   /**
-   * Acquires the lock. Callers on one node get it in the order of their calls. Throws `NotEnteredError`, `StoppedError`, or the
-   * signal's reason.
+   * Acquires the lock. Callers on one node get it in the order of their calls. Throws `NotEnteredError`, `StoppedError`, the
+   * signal's reason, or `OptionError` while another node has other `nodes` or another `algorithm`.
    */
   acquire(wait?: Wait): Promise<Held>;
   /** Counters and gauges by name. */
@@ -44,15 +46,19 @@ export async function createMutex(
 ): Promise<{ acquire(wait?: Wait): Promise<Held & Closable> } & Mutex & Closable> {
   requireHost("createMutex", host);
   const settings = settingsOf(host.id, options);
-  const epoch = epochOf(host.epoch, nextOpening(host, `mutex:${settings.name}`).number);
-  const common = { ...settings, id: host.id, epoch };
-  if (settings.algorithm !== "token-ring") {
-    const Core = settings.algorithm === "maekawa" ? MaekawaCore : RicartAgrawalaCore;
-    return closable(new MutexNode(host, settings, new Core(common)));
-  }
+  const process = host.epoch * 2 ** 30 + processIdOf(nextOpening(host, `mutex:${settings.name}`));
+  const common = { ...settings, id: host.id, process };
+  const hash = seededRandom(JSON.stringify([settings.algorithm, settings.nodes.toSorted()])).between(
+    1,
+    2 ** 30,
+  );
+  const open = (algorithm: Algorithm, file?: AtomicFile): MutexNode =>
+    new MutexNode(host, settings, new Peers({ ...common, settings: hash }, algorithm), file);
+  if (settings.algorithm === "maekawa") return closable(open(new MaekawaCore(common)));
+  if (settings.algorithm === "ricart-agrawala") return closable(open(new RicartAgrawalaCore(common)));
   const file = await openAtomicFile(host.disk, `mutex/${settings.name}`);
   const joined = file.value ? Joined.decode(file.value).generation : 0;
-  return closable(new MutexNode(host, settings, new TokenRingCore({ ...common, joined }), file));
+  return closable(open(new TokenRingCore({ ...common, joined }), file));
 }
 
 /** Writes the token's generation again if its file was damaged, because the node could not start from that file. */
@@ -89,7 +95,7 @@ const description: MetricsDescription = {
 
 class MutexNode implements Mutex {
   readonly #host: Host;
-  readonly #core: MutexCore;
+  readonly #core: Peers;
   readonly #driver: Driver;
   readonly #timeoutMs: number;
   readonly #waiting: Waiting<Held>;
@@ -108,7 +114,7 @@ class MutexNode implements Mutex {
   #wantsLock = false;
   #held: AbortController | undefined;
 
-  constructor(host: Host, { name, timeoutMs }: Chosen<MutexOptions>, core: MutexCore, file?: AtomicFile) {
+  constructor(host: Host, { name, timeoutMs }: Chosen<MutexOptions>, core: Peers, file?: AtomicFile) {
     this.#host = host;
     let endScrub: (() => void) | undefined;
     this.#core = core;
@@ -133,14 +139,26 @@ class MutexNode implements Mutex {
   }
 
   #perform(effect: OwnEffect): void {
-    if (effect.type === "stored") this.#core.stored!(effect.generation, this.#host.clock.now());
+    if (effect.type === "stored") this.#core.stored(effect.generation, this.#host.clock.now());
     else if (effect.type === "entered") this.#grantToFirst();
-    else this.#end(new ExpelledError());
+    else if (effect.type === "expelled") this.#end(new ExpelledError());
+    else {
+      for (const number of this.#queue) this.#waiting.refuse(number, this.#differentError());
+      this.#queue.clear();
+    }
+  }
+
+  /** Nodes with different lists can each find a quorum of their own. */
+  #differentError(): OptionError {
+    return new OptionError(
+      `The lock has other nodes or another algorithm on ${this.#core.different.join(", ")}. Open it with the same options on all nodes.`,
+    );
   }
 
   async acquire(wait: Wait = {}, work?: unknown): Promise<Held> {
     checkArguments(wait, work);
     this.#driver.demandRunning();
+    if (this.#core.different.length > 0) throw this.#differentError();
     wait.signal?.throwIfAborted();
     const number = ++this.#asked;
     this.#queue.add(number);

@@ -1,5 +1,6 @@
 import { seededRandom } from "@coterie/host";
 import { TimedCores } from "@coterie/test-support/timed-cores";
+import { Peers } from "../../src/core/peers.ts";
 
 /** Participants without hosts. They exchange messages in virtual time, and crash when a test says so. */
 export class CoreNetwork extends TimedCores {
@@ -17,11 +18,10 @@ export class CoreNetwork extends TimedCores {
   /** Receivers and senders that are disconnected. */
   cut = new Set();
   #disks = new Map();
-  #epochs = new Map();
   #create;
   #random;
 
-  /** `create` returns the core of a node: `(id, epoch, stored) => core`. */
+  /** `create` returns the core of a node: `(id, process, stored) => core`. */
   constructor(ids, create, seed = 1) {
     super();
     this.ids = ids;
@@ -31,9 +31,9 @@ export class CoreNetwork extends TimedCores {
   }
 
   start(id) {
-    const epoch = (this.#epochs.get(id) ?? 0) + 1;
-    this.#epochs.set(id, epoch);
-    this.cores.set(id, this.#create(id, epoch, this.#disks.get(id)));
+    const process = this.#random.between(1, 2 ** 30);
+    const options = { id, nodes: this.ids, process, resendIntervalMs: 100, settings: 1 };
+    this.cores.set(id, new Peers(options, this.#create(id, process, this.#disks.get(id))));
   }
 
   /** Messages that the node has sent still arrive. Writes in progress are lost. */
