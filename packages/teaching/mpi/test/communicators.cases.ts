@@ -63,6 +63,7 @@ test("data keeps its type, and may be changed once its send is complete", async 
     Float64Array.of(1),
     new DataView(new ArrayBuffer(1)),
     new Map([[1, [2n]]]),
+    { set: new Set([new Date(1), /a/g]), error: new RangeError("x"), numbers: [Number.NaN, Int8Array.of(1)] },
     undefined,
   ];
   const ends = await results({ size: 2 }, async (comm) => {
@@ -193,7 +194,7 @@ test("a process that ends gives up a silent receiver after silenceMs", async (t)
       await sleep(5_000);
       const began = now();
       await comm.send("x", 1 - comm.rank);
-      await comm[Symbol.asyncDispose]();
+      await t.throwsAsync(comm[Symbol.asyncDispose](), { code: "MPI_DEADLOCK" });
       return Math.round((now() - began) / 1_000);
     },
   );

@@ -14,4 +14,5 @@ import "./operators.cases.ts";
 import "./core/peer-link.cases.ts";
 import "./random-programs.cases.ts";
 import "./local-transport/records.cases.ts";
+import "./runs.simulation.cases.ts";
 import "./slow-links.simulation.cases.ts";

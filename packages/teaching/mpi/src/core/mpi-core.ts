@@ -4,6 +4,7 @@ import type { Envelope, Frame, Piece } from "../gen/mpi.ts";
 import type { CommunicatorOptions } from "../options.ts";
 import { DeadlockDetector, type StuckEffect } from "./deadlock-detector.ts";
 import { Matching, type Offered, type Wanted } from "./matching.ts";
+import { Pairing, type Run } from "./pairing.ts";
 import { PeerLink } from "./peer-link.ts";
 
 export interface MpiCoreOptions
@@ -19,6 +20,8 @@ export interface MpiCoreOptions
    */
   readonly isReliable: boolean;
   readonly lateAnswers?: LateAnswers | undefined;
+  /** Undefined if the transport belongs to this run alone. */
+  readonly run?: Run | undefined;
 }
 
 export interface Sending {
@@ -52,6 +55,8 @@ export type OwnEffect =
   | { readonly type: "received"; readonly number: number; readonly message: Received }
   /** A message has arrived for which there is no receive yet. */
   | { readonly type: "arrived" }
+  /** A process has another list of nodes. */
+  | { readonly type: "different"; readonly node: NodeId }
   | StuckEffect;
 
 type MpiEffect = Effect<Frame, never, OwnEffect>;
@@ -86,6 +91,7 @@ const nothing: Uint8Array = new Uint8Array(0);
 export class MpiCore implements Core<Frame, never, OwnEffect> {
   readonly #options: MpiCoreOptions;
   readonly #links: readonly PeerLink[];
+  readonly #pairings: readonly (Pairing | undefined)[];
   readonly #matching: Matching<Posted, Arrived> = new Matching();
   /** Tracks which processes the operations of this process wait for. */
   readonly waits: DeadlockDetector;
@@ -106,11 +112,16 @@ export class MpiCore implements Core<Frame, never, OwnEffect> {
   #effects: MpiEffect[] = [];
 
   constructor(options: MpiCoreOptions) {
-    const { nodes, rank, deadlockAfterMs, silenceMs, isReliable, lateAnswers } = options;
+    const { nodes, rank, deadlockAfterMs, silenceMs, isReliable, lateAnswers, run } = options;
     const zeros = (): number[] => nodes.map(() => 0);
     this.#options = options;
     this.#links = nodes.map(
       (node) => new PeerLink(isReliable, lateAnswers?.mayArrive.bind(lateAnswers, node)),
+    );
+    this.#pairings = nodes.map((node, other) =>
+      run && other !== rank
+        ? new Pairing(run, this.#links[other]!, () => this.#effects.push({ type: "different", node }))
+        : undefined,
     );
     this.#shortSent = zeros();
     this.#shortTaken = zeros();
@@ -137,6 +148,13 @@ export class MpiCore implements Core<Frame, never, OwnEffect> {
   /** The processes that have not confirmed all frames yet. */
   get unconfirmed(): readonly number[] {
     return this.#links.flatMap((link, rank) => (link.isBusy ? [rank] : []));
+  }
+
+  /** The processes that have completed sends waiting for them, but have not joined this run. */
+  get unreached(): readonly number[] {
+    return this.#pairings.flatMap((pairing, rank) =>
+      pairing?.isPaired === false && this.#shortSent[rank]! > 0 ? [rank] : [],
+    );
   }
 
   /** The buffered messages whose payload is still in this process, because it has no receive yet. */
@@ -308,6 +326,7 @@ export class MpiCore implements Core<Frame, never, OwnEffect> {
     this.#now = now;
     const source = this.#options.nodes.indexOf(from);
     if (source < 0 || source === this.#options.rank) return;
+    if (this.#pairings[source]?.admit(frame) === false) return;
     this.#heardAt[source] = now;
     this.waits.heardFrom(source);
     this.#shortTaken[source] = Math.max(this.#shortTaken[source]!, frame.taken);
@@ -337,9 +356,11 @@ export class MpiCore implements Core<Frame, never, OwnEffect> {
   drain(): readonly MpiEffect[] {
     const effects: MpiEffect[] = [];
     // Send the payloads before reporting that they may be changed.
-    for (const [rank, link] of this.#links.entries())
-      for (const message of link.drain(this.#taken[rank]!, this.#now))
+    for (const [rank, link] of this.#links.entries()) {
+      const frames = link.drain(this.#taken[rank]!, this.#now);
+      for (const message of this.#pairings[rank]?.address(frames) ?? frames)
         effects.push({ type: "send", to: this.#options.nodes[rank]!, message });
+    }
     effects.push(...this.#effects);
     this.#effects = [];
     return effects;

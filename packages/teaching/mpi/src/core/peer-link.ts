@@ -131,7 +131,12 @@ export class PeerLink {
   /** Lets `drain` repeat the unconfirmed frames, unless they are still on their way. */
   #goBack(now: number): void {
     this.#resendAt = Number.POSITIVE_INFINITY;
-    if (this.#mayArrive(this.#progressAt, resendAfterMs, now)) return;
+    if (!this.#mayArrive(this.#progressAt, resendAfterMs, now)) this.repeatNow();
+  }
+
+  /** Repeats the unconfirmed frames with the next `drain`. */
+  repeatNow(): void {
+    this.#resendAt = Number.POSITIVE_INFINITY;
     this.#next = 0;
     this.#inFlight = 0;
   }

@@ -1,5 +1,12 @@
-import { type Closable, type DrivingHost, type Host, OptionError, type Wait } from "@coterie/host";
-import { type Chosen, closable, LateAnswers, requireHost } from "@coterie/node-kit";
+import {
+  type Closable,
+  type DrivingHost,
+  type Host,
+  OptionError,
+  seededRandom,
+  type Wait,
+} from "@coterie/host";
+import { type Chosen, closable, LateAnswers, nextOpening, processIdOf, requireHost } from "@coterie/node-kit";
 import * as collectives from "../collectives.ts";
 import type {
   Combine,
@@ -26,7 +33,16 @@ export function createCommunicator(host: Host, options: CommunicatorOptions): Co
   const settings = settingsOf(host.id, options);
   const lane = { lane: "bulk", lend: true, borrow: true } as const;
   const channel = host.transport.open(`mpi:${settings.name}`, Frame, lane);
-  const transport = { channel, isReliable: false, lateAnswers: new LateAnswers(host.transport, channel) };
+  const run = {
+    id: host.epoch * 2 ** 30 + processIdOf(nextOpening(host, `mpi:${settings.name}`)),
+    nodes: seededRandom(JSON.stringify(settings.nodes)).between(1, 2 ** 30),
+  };
+  const transport = {
+    channel,
+    isReliable: false,
+    lateAnswers: new LateAnswers(host.transport, channel),
+    run,
+  };
   return communicatorOver(transport, host, settings.nodes.indexOf(host.id), settings);
 }
 
@@ -266,6 +282,10 @@ class CommunicatorNode implements Communicator {
   async split(colour: number | string, key = 0): Promise<Communicator> {
     if (typeof colour === "object" && colour !== null)
       throw new OptionError("split takes positional arguments, not an object. Write split(color, key).");
+    if (Number.isNaN(colour) || Number.isNaN(key))
+      throw new OptionError(
+        "split takes no NaN. Pass a number or a string as the color, and a number as the key.",
+      );
     const { context, ranks } = this.#parts;
     const number = this.#collectives;
     const all = await this.allgather({ colour, key, rank: this.rank });

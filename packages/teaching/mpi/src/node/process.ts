@@ -1,9 +1,19 @@
 import type { MetricsDescription } from "@coterie/host";
-import { type Channel, type Driver, type DrivingHost, drive, sleep, type Wait, Waiting } from "@coterie/host";
+import {
+  type Channel,
+  type Driver,
+  type DrivingHost,
+  drive,
+  OptionError,
+  sleep,
+  type Wait,
+  Waiting,
+} from "@coterie/host";
 import { type Chosen, guarded, type LateAnswers } from "@coterie/node-kit";
 import type { Awaited } from "../core/deadlock-detector.ts";
 import type { Wanted } from "../core/matching.ts";
 import { MpiCore, type OwnEffect, type Received, type Receiving, type Sending } from "../core/mpi-core.ts";
+import type { Run } from "../core/pairing.ts";
 import { DeadlockError, UnfinishedError } from "../errors.ts";
 import type { Frame } from "../gen/mpi.ts";
 import type { CommunicatorOptions } from "../options.ts";
@@ -16,6 +26,7 @@ export interface ProcessTransport {
   /** See `MpiCoreOptions`. */
   readonly isReliable: boolean;
   readonly lateAnswers?: LateAnswers;
+  readonly run?: Run;
 }
 
 /** A caller that waits for a message without receiving it. */
@@ -49,6 +60,9 @@ export class Process implements AsyncDisposable {
   /** By operation: the ids of the calls that wait for it. Each call has its own timeout and signal. */
   readonly #callers: Map<number, Set<number>> = new Map();
   #calls = 0;
+  #wasStuck = false;
+  /** Set if the processes disagree about their ranks. */
+  #mismatch: OptionError | undefined;
 
   constructor(
     host: DrivingHost,
@@ -56,11 +70,11 @@ export class Process implements AsyncDisposable {
     settings: Chosen<CommunicatorOptions>,
     transport: ProcessTransport,
   ) {
-    const { channel, isReliable, lateAnswers } = transport;
+    const { channel, isReliable, lateAnswers, run } = transport;
     this.#host = host;
     this.rank = rank;
     this.#waiting = new Waiting(host.clock);
-    this.#core = new MpiCore({ ...settings, rank, isReliable, lateAnswers });
+    this.#core = new MpiCore({ ...settings, rank, isReliable, lateAnswers, run });
     this.#driver = drive<Frame, never, OwnEffect>(host, {
       name: `mpi:${settings.name}`,
       core: this.#core,
@@ -71,13 +85,20 @@ export class Process implements AsyncDisposable {
       description: { ...description, label: ["mpi", settings.name] },
       stopped: (error) => this.#waiting.refuseAll(() => error),
     });
+    if (run) this.#driver.touch();
   }
 
   #perform(effect: OwnEffect): void {
     if (effect.type === "arrived") this.#checkProbers();
-    else if (effect.type === "stuck")
+    else if (effect.type === "stuck") {
+      this.#wasStuck = true;
       for (const number of effect.operations) this.refuse(number, new DeadlockError(effect.why));
-    else {
+    } else if (effect.type === "different") {
+      this.#mismatch = new OptionError(
+        `${effect.node} has another list of nodes. Create the communicator with the same nodes, in the same order, in all processes.`,
+      );
+      for (const number of this.#callers.keys()) this.refuse(number, this.#mismatch);
+    } else {
       const completed = this.#completions.get(effect.number);
       this.#completions.delete(effect.number);
       guarded("An operation of MPI", () => completed?.("message" in effect ? effect.message : undefined));
@@ -109,8 +130,13 @@ export class Process implements AsyncDisposable {
     return this.#start((now) => this.#core.post(receiving, now), completed);
   }
 
-  #start(operation: (now: number) => number, completed: Completed): number {
+  #demandUsable(): void {
     this.#driver.demandRunning();
+    if (this.#mismatch) throw this.#mismatch;
+  }
+
+  #start(operation: (now: number) => number, completed: Completed): number {
+    this.#demandUsable();
     const number = operation(this.#host.clock.now());
     this.#completions.set(number, completed);
     this.#driver.touch();
@@ -124,7 +150,7 @@ export class Process implements AsyncDisposable {
   }
 
   async wait(number: number, awaited: Awaited, wait: Wait = {}): Promise<void> {
-    this.#driver.demandRunning();
+    this.#demandUsable();
     const callers = this.#callers.get(number) ?? new Set<number>();
     if (callers.size === 0) this.#core.waits.begin(number, awaited, this.#host.clock.now());
     const id = ++this.#calls;
@@ -161,7 +187,7 @@ export class Process implements AsyncDisposable {
     for (const { wanted, number } of this.#probers) if (this.#core.look(wanted)) this.#end(number);
   }
 
-  /** FINALIZE: resolves when the completed sends no longer need this process, or their receivers have ended or are lost. */
+  /** FINALIZE: resolves when the other processes have confirmed this run and its completed sends, have ended, or are lost. */
   [Symbol.asyncDispose](): Promise<void> {
     this.#leaving ??= this.#leave();
     return this.#leaving;
@@ -169,6 +195,7 @@ export class Process implements AsyncDisposable {
 
   async #leave(): Promise<void> {
     const { clock, failed } = this.#host;
+    const hasFailed = this.#wasStuck;
     const what = (): string => "to receive a buffered message";
     const buffered = this.#core.buffered.filter(({ to }) => to !== this.rank);
     await Promise.allSettled(buffered.map(({ number, to }) => this.wait(number, { ranks: [to], what })));
@@ -183,5 +210,11 @@ export class Process implements AsyncDisposable {
     this.#driver.touch();
     await undefined;
     this.#driver[Symbol.dispose]();
+    // Such a process would join the next run. An error from here would hide the one that has ended the program.
+    const { unreached } = this.#core;
+    if (unreached.length > 0 && !hasFailed && !failed.aborted)
+      throw new DeadlockError(
+        `${unreached.join(" and ")} has not started or cannot be reached, so its messages are lost. Repeat the run, or raise silenceMs`,
+      );
   }
 }

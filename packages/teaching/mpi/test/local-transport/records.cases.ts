@@ -17,7 +17,8 @@ function frame(number, length, synchronous) {
   const payload = new Uint8Array(Buffer.alloc(length, `${number},abcd`));
   const value = { message: 2 ** 40 + number, context: "é", tag: 7, length, payload };
   const envelope = { ...value, comesInPieces: false, synchronous, format: 1 };
-  return { number, arrived: 3, taken: 2 ** 33, kind: { $case: "envelope", value: envelope } };
+  const unset = { run: undefined, receiver: undefined, nodes: undefined };
+  return { ...unset, number, arrived: 3, taken: 2 ** 33, kind: { $case: "envelope", value: envelope } };
 }
 
 /** The operating system has accepted `accepted`. The rest is lost if the writer ends. */
