@@ -1,6 +1,6 @@
 import type { Wait } from "@coterie/host";
 
-/** Any data. Bytes are sent unchanged, and other values are copied as by `structuredClone`. */
+/** Bytes, or a value that `structuredClone` copies unchanged. Others, such as instances of your classes, are refused. */
 export type Data = unknown;
 
 export interface Message<T = Data> {

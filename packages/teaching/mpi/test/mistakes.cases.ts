@@ -29,6 +29,14 @@ const mistakes: [RegExp, Parameters<typeof results>[1]][] = [
   [/^combine must/, (comm) => comm.reduce(1, async (a, b) => a + b)],
   [/^combine must/, (comm) => comm.allreduce(1, async (a, b) => a + b)],
   [/^combine must/, (comm) => comm.scan(1, async (a, b) => a + b)],
+  [/NaN/, (comm) => comm.split(Number.NaN)],
+  [/instance of Point/, (comm) => comm.send({ at: [new (class Point {})()] }, 1)],
+  [/instance of URL/, async (comm) => comm.bsend(new Map([[new URL("file:///"), 1]]), 1)],
+  [/instance of Row/, (comm) => comm.ask(new Set([new (class Row extends Array {})()]), 1)],
+  [/properties of this Error/, (comm) => comm.ssend(Object.assign(new Error(), { code: 1 }), 1)],
+  [/instance of OptionError/, (comm) => comm.send(new Error("", { cause: new OptionError("") }), 1)],
+  [/symbol key/, (comm) => comm.send({ [Symbol.iterator]: 1 }, 1)],
+  [/inherited/, (comm) => comm.send(Object.create({ __proto__: null, a: 1 }), 1)],
   [/split\(color, key\)/, (comm) => comm.split({ color: 0 })],
 ];
 for (const [message, call] of mistakes)

@@ -1,6 +1,8 @@
 import { deserialize, serialize } from "node:v8";
+import { OptionError } from "@coterie/host";
 import { isBytes } from "@coterie/node-kit";
 import type { Received } from "../core/mpi-core.ts";
+import { findCloneLoss } from "./clone-loss.ts";
 
 const asBytes = 0;
 const asValue = 1;
@@ -24,7 +26,7 @@ export interface Packed {
   readonly format: number;
 }
 
-/** Throws the error of `node:v8` for data that cannot be copied, such as functions. */
+/** Throws `OptionError` for data that would arrive changed, and the error of `node:v8` for functions and the like. */
 export function pack(data: unknown): Packed {
   if (isBytes(data) && !Buffer.isBuffer(data)) return { payload: data, format: asBytes };
   if (ArrayBuffer.isView(data)) {
@@ -32,6 +34,9 @@ export function pack(data: unknown): Packed {
     const payload = new Uint8Array(data.buffer, data.byteOffset, data.byteLength);
     if (kind >= 0) return { payload, format: asNumbers + kind };
   }
+  const loss = findCloneLoss(data);
+  if (loss !== undefined)
+    throw new OptionError(`A message cannot carry ${loss}. Convert it to plain data before you send it.`);
   return { payload: serialize(data), format: asValue };
 }
 
