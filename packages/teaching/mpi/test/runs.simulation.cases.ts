@@ -89,7 +89,7 @@ test("closing fails if a receiver has not started in time, and the repeated run 
   };
   await t.throwsAsync(world.call("n1", send("first")), {
     code: "MPI_DEADLOCK",
-    message: /1 has not started.*silenceMs/,
+    message: /for 1 are lost.*silenceMs/,
   });
   world.on("n1", send("again"));
   t.like(await world.call("n2", (create) => create().recv()), { data: "again" });

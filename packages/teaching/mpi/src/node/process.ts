@@ -195,7 +195,8 @@ export class Process implements AsyncDisposable {
 
   async #leave(): Promise<void> {
     const { clock, failed } = this.#host;
-    const hasFailed = this.#wasStuck;
+    // An error from here would hide the one that has interrupted the program.
+    const isInterrupted = this.#wasStuck || this.#callers.size > 0;
     const what = (): string => "to receive a buffered message";
     const buffered = this.#core.buffered.filter(({ to }) => to !== this.rank);
     await Promise.allSettled(buffered.map(({ number, to }) => this.wait(number, { ranks: [to], what })));
@@ -210,11 +211,11 @@ export class Process implements AsyncDisposable {
     this.#driver.touch();
     await undefined;
     this.#driver[Symbol.dispose]();
-    // Such a process would join the next run. An error from here would hide the one that has ended the program.
+    // Such a process would join the next run.
     const { unreached } = this.#core;
-    if (unreached.length > 0 && !hasFailed && !failed.aborted)
+    if (unreached.length > 0 && !isInterrupted && !failed.aborted)
       throw new DeadlockError(
-        `${unreached.join(" and ")} has not started or cannot be reached, so its messages are lost. Repeat the run, or raise silenceMs`,
+        `the messages for ${unreached.join(" and ")} are lost, because their receiver has not started or cannot be reached. Repeat the run, or raise silenceMs`,
       );
   }
 }
