@@ -95,9 +95,19 @@ export class XaServer extends DatabaseServer {
 
   /** Returns whether the transaction's session is still connected, and uses another database or is hidden from this user. */
   isOfOtherDatabase({ lock }: Names): Promise<boolean> {
-    const sql = `SELECT 1 FROM DUAL WHERE IS_USED_LOCK(${lock}) IS NOT NULL AND NOT EXISTS (
-      SELECT 1 FROM information_schema.processlist WHERE id = IS_USED_LOCK(${lock}) AND BINARY db <=> BINARY DATABASE())`;
-    return this.#connected(async (ask) => (await ask(sql)).length > 0);
+    return this.#connected(async (ask) => {
+      const holder = async (): Promise<string | null> =>
+        (await ask(`SELECT IS_USED_LOCK(${lock}) AS holder`))[0]![0]!;
+      const session = await holder();
+      if (session === null) return false;
+      const [listed] = await ask(
+        `SELECT (BINARY db <=> BINARY DATABASE()) + 0 AS is_here FROM information_schema.processlist WHERE id = ${Number(session)}`,
+      );
+      if (listed?.[0] === "1") return false;
+      // A session that is ending loses its database or leaves the list while it still has its locks.
+      await this.pause();
+      return (await holder()) === session;
+    });
   }
 
   /** Returns whether the transaction's session is executing a statement; false if the server cannot be asked. */
