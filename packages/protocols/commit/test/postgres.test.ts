@@ -4,6 +4,7 @@ import "./participants/postgres/postgres-connections.cases.ts";
 import "./participants/postgres/postgres-contract.cases.ts";
 import "./participants/postgres/postgres-failover.cases.ts";
 import "./participants/postgres/postgres-guide.cases.ts";
+import "./participants/postgres/postgres-isolation.cases.ts";
 import "./participants/postgres/postgres-killed.cases.ts";
 import "./participants/postgres/postgres-readme.cases.ts";
 import "./participants/postgres/postgres-vote.cases.ts";

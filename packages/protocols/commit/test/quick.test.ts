@@ -20,5 +20,5 @@ import "./participants/sqlite.cases.ts";
 import "./participants/key-values/store.cases.ts";
 import "./deadlocks/wait-for-graph.cases.ts";
 import "./participants/exact-changes.cases.ts";
-import "./participants/local-settings.cases.ts";
+import "./participants/queries.cases.ts";
 import "./participants/replicas.cases.ts";

@@ -2,7 +2,7 @@
 import { OptionError } from "@coterie/host";
 import { beforeVoteOf } from "./before-vote.ts";
 import type { Perform } from "./participant.ts";
-import { pack, unpack } from "./portable-query.ts";
+import { copyValues, pack, unpack } from "./portable-query.ts";
 import type { PostgresOperation } from "./postgres/postgres-session.ts";
 
 export type DriverOptions = Readonly<Record<string, unknown>>;
@@ -11,7 +11,7 @@ export type Callback = (error: unknown, ...results: unknown[]) => void;
 /** Field names are part of the wire format. */
 export interface DriverQuery extends PostgresOperation {
   /** The driver's options for this query. */
-  readonly options?: DriverOptions;
+  readonly options?: DriverOptions | undefined;
   /** Identifies the library's own transaction that the query belongs to. */
   readonly inner?: number | undefined;
 }
@@ -74,9 +74,10 @@ export async function sendDriverQuery(
   portable: () => DriverQuery = () => query,
 ): Promise<unknown> {
   if (beginning.test(query.text)) throw refuse(perform, nested);
+  const values = copyValues(query.values);
   // Not enumerable, because an operation with a visible function is not replayed after a conflict.
-  const operation = Object.defineProperty({ driverQuery: query }, "toJSON", {
-    value: (): DriverOperation => ({ driverQuery: pack(portable()) }),
+  const operation = Object.defineProperty({ driverQuery: { ...query, values } }, "toJSON", {
+    value: (): DriverOperation => ({ driverQuery: pack({ ...portable(), values }) }),
   });
   const result = await perform(operation);
   return typeof result === "string" ? unpack(result) : result;

@@ -4,7 +4,15 @@ import type { TransactionId } from "../core/transaction-id.ts";
 import type { Edge } from "../core/wait-for-graph.ts";
 import { pauseMs } from "./database-server.ts";
 import type { ParticipantHost } from "./participant.ts";
-import { alert, type Position, resourceOf, type Spans, type Waits, type WaitsRequest } from "./waits.ts";
+import {
+  alert,
+  type Position,
+  resourceOf,
+  type Spans,
+  votesOf,
+  type Waits,
+  type WaitsRequest,
+} from "./waits.ts";
 
 /** A transaction's request for a connection, and then its use of that connection. */
 export interface Claim {
@@ -19,6 +27,8 @@ export interface Claim {
   /** Identifies the session on the server, once the transaction has begun there. */
   session?: string;
   isBusy?: () => boolean;
+  /** The prepared transactions for which a plain read is waiting. */
+  awaited?: readonly TransactionId[] | undefined;
 }
 
 /** The pool of a driver. A wrapped pool may hide its size and its queue. */
@@ -95,11 +105,14 @@ export class PoolObserver {
     const positionOf = (claim: Claim): Position => {
       if (!claim.connection)
         return { holds: [], awaits: isExhausted ? [pool] : [], evidence: isFull ? "blocker" : "wait" };
-      const locks = sight?.positions.get(claim) ?? {
+      const seen = sight?.positions.get(claim) ?? {
         holds: site,
         awaits: !sight && claim.isBusy?.() ? site : [],
         evidence: "wait",
       };
+      const locks: Position = claim.awaited
+        ? { holds: seen.holds, awaits: claim.awaited.map(votesOf), evidence: "blocker" }
+        : seen;
       return isExhausted ? { ...locks, holds: [...locks.holds, resourceOf(claim.id)] } : locks;
     };
     const groups = (isExhausted ? holders : []).flatMap((claim) => {
@@ -107,6 +120,11 @@ export class PoolObserver {
       return (awaits.length > 0 ? awaits : [resourceOf(claim.id)]).map((awaited): Edge => [pool, awaited, 0]);
     });
     groups.push(...(sight?.groups ?? []));
+    // The server takes a session that waits for prepared transactions for idle.
+    for (const claim of holders)
+      for (const id of claim.awaited ?? [])
+        for (const held of sight?.positions.get(claim)?.holds.slice(-1) ?? [])
+          groups.push([held, votesOf(id), 0]);
     const posted = [...this.#posts].flatMap(([node, { edges }]) => (node === request.from ? [] : edges));
     for (const post of sight?.posts ?? [])
       for (let i = 0; i + 2 < post.length; i += 3) posted.push([post[i]!, post[i + 1]!, post[i + 2]!]);

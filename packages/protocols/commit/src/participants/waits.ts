@@ -62,6 +62,9 @@ export function plainWaits(site: string, ids: readonly TransactionId[], particip
   return { positions: ids.map((id) => ({ id, ...positionOf(id) })), groups: [], posted: [] };
 }
 
+/** A prepared transaction ends only after all its votes, and a vote can wait for a lock to check a deferred constraint. */
+export const votesOf = (id: TransactionId): Resource => resourceOf("votes", id);
+
 export function resourceOf(...names: readonly unknown[]): Resource {
   return (crc32(names.join(" ")) & ~1) >>> 0;
 }

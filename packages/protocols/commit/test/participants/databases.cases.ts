@@ -247,7 +247,10 @@ test("MySQL: old versions are refused, risky settings warn, and a connection who
     t.is(await outcomeOf([version, 1, 1, 1]), "0 1");
   // These lose prepared transactions only with a binary log.
   for (const version of ["5.7.7", "5.7.44-log", "8.0.0", "8.0.29-21"])
-    t.deepEqual([await outcomeOf([version, 1, 1, 1]), await outcomeOf([version, 1, 0, 1])], ["1 1", "0 1"]);
+    t.deepEqual(
+      [await outcomeOf([version, 1, 1, 1]), await outcomeOf([version, 1, 0, 1])],
+      ["OptionError", "0 1"],
+    );
   t.deepEqual([await outcomeOf(["8.4.0", 1, 1, 0]), await outcomeOf(["8.4.0", 1, 0, 0], 0)], ["1 1", "0 0"]);
 });
 

@@ -1,21 +1,6 @@
 import { DatabaseSync } from "node:sqlite";
 import test from "ava";
-import { mysqlSession, postgresSession, sqlite } from "../../src/index.ts";
-import { checkQuery } from "../../src/participants/query.ts";
-
-test("bytes and infinite numbers reach a remote database, and other queries keep their format", async (t) => {
-  const bytes = Buffer.from("c0ffee", "hex");
-  for (const session of [postgresSession, mysqlSession]) {
-    const send = (values) => session(async (one) => JSON.parse(JSON.stringify(one))).query("?", values);
-    for (const values of [[bytes, 1], [[new Uint8Array(2)]], { bytes }, [{ bytes }], [Number.NaN, -1 / 0]])
-      t.deepEqual(checkQuery(await send(values)), { text: "?", values });
-    t.deepEqual(checkQuery(await send([new Float32Array(2).subarray(1)])).values, [new Uint8Array(4)]);
-    t.false("text" in (await send([bytes])), "it is no plain query");
-    t.deepEqual(await send([new Date(0), { a: 1 }]), { text: "?", values: [new Date(0).toJSON(), { a: 1 }] });
-    t.deepEqual((await send([{ a: 1, toPostgres: () => '{"a":1}' }])).values, [{ a: 1 }]);
-    await t.throwsAsync(send([{ toPostgres: () => "1" }]).then(checkQuery), { message: /Convert it/ });
-  }
-});
+import { sqlite } from "../../src/index.ts";
 
 /** Returns the refusal or the warnings. Without `others`, it commits in one phase. */
 async function complaintOf(schema: string, texts: string[], others?: object[]): Promise<string> {

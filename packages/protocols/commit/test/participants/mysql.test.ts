@@ -310,11 +310,75 @@ onServer("MySQL's answer to a user who may not list transactions names the privi
   await t.throwsAsync(open(refusing), { message: /GRANT XA_RECOVER_ADMIN/ });
 });
 
-onServer("settings and tables that break atomicity are reported", async (t) => {
+onServer("a plain read waits for prepared transactions if its own has another participant", async (t) => {
+  const { participant, on } = await open();
+  const [writer, alone, reader, aborted] = [next(), next(), next(), next()];
+  const read = (id: string, spans: boolean) =>
+    participant.perform(id, { text: "SELECT money FROM account WHERE id = 80" }, () => spans);
+  await on(writer).query(add(80));
+  await participant.prepare(writer, []);
+  t.like(await read(alone, false), { rows: [{ money: 100 }] });
+  await participant.perform(reader, { text: add(81) }, () => true);
+  const [waiting, ended] = [read(reader, true), t.throwsAsync(read(aborted, true))];
+  await sleep(50);
+  await participant.abort(aborted);
+  await ended;
+  await participant.commit(writer);
+  t.like(await waiting, { rows: [{ money: 101 }] });
+  for (const id of [alone, reader]) await participant.abort(id);
+});
+
+onServer("a transaction that only locks keeps its locks until the decision", async (t) => {
+  const { participant, on } = await open();
+  const lock = "SELECT money FROM account WHERE id = 82 FOR UPDATE";
+  const id = next();
+  await on(id).query(lock);
+  t.is(await participant.prepare(id, []), "yes");
+  await t.throwsAsync(rows(`${lock} NOWAIT`));
+  await participant.commit(id);
+  t.deepEqual(await rows(`${lock} NOWAIT`), [[100]]);
+});
+
+onServer("writes are refused while a table cannot roll back, until it is converted or listed", async (t) => {
+  const running = await open();
+  await rows("CREATE DATABASE archive");
+  for (const table of ["old", "archive.old"]) await rows(`CREATE TABLE ${table} (id int) ENGINE = MyISAM`);
+  const attempt = async ({ participant }, text: string): Promise<string> => {
+    const id = next();
+    const done = participant.perform(id, { text });
+    return done.then(() => "ran", String).finally(() => participant.abort(id));
+  };
+  t.regex(await attempt(running, "INSERT INTO old VALUES (1)"), /these tables: old\./);
+  const restarted = await open();
+  t.regex(restarted.warnings.join(), /these tables: old\./);
+  t.regex(await attempt(restarted, add(83)), /tablesWithoutRollback/);
+  t.is(await attempt(restarted, "SELECT count(*) FROM old"), "ran");
+  const participant = mysql({ name: "listed", pool, tablesWithoutRollback: ["old"] });
+  await participant.recover({ ...diskHost(), warn: t.fail });
+  t.is(await attempt({ participant }, add(83)), "ran");
+  t.regex(await attempt({ participant }, "INSERT INTO archive.old VALUES (1)"), /archive\.old/);
+  await rows("ALTER TABLE old ENGINE = InnoDB");
+  t.is(await attempt(running, "INSERT INTO old VALUES (1)"), "ran");
+  t.regex(await attempt(running, "INSERT INTO `archive`.`old` VALUES (1)"), /archive\.old/);
+  t.deepEqual(await rows("SELECT * FROM old UNION SELECT * FROM archive.old"), []);
+});
+
+onServer("the check of an unknown table does not take the transaction's snapshot", async (t) => {
+  const { participant, on } = await open();
+  await rows("CREATE TABLE recent (id int)");
+  const id = next();
+  await on(id).query("INSERT INTO recent VALUES (1)");
+  await on(id).query("UPDATE recent AS one SET id = 2");
+  await on(id).query("DELETE one FROM recent AS one");
+  await rows(add(84));
+  t.like(await on(id).query("SELECT money FROM account WHERE id = 84"), { rows: [{ money: 101 }] });
+  await participant.abort(id);
+});
+
+onServer("settings that break atomicity are reported", async (t) => {
   t.deepEqual((await open()).warnings, []);
-  await rows("CREATE TABLE old (id int) ENGINE = MyISAM");
   await rows("SET GLOBAL innodb_flush_log_at_trx_commit = 2");
-  t.regex((await open()).warnings.join("\n"), /power failure.*\n.*these tables: old\./);
+  t.regex((await open()).warnings.join(), /power failure/);
   await rows("SET GLOBAL innodb_flush_log_at_trx_commit = 0");
   await t.throwsAsync(open(), { code: "COTERIE_OPTION", message: /innodb_flush_log_at_trx_commit = 1/ });
 });

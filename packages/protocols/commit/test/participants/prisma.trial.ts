@@ -380,41 +380,19 @@ for (const node of ["local", "remote"]) {
   });
 }
 
-/** Starts new nodes, because a node warns only once. Returns the warnings about settings of the database's node. */
-async function warningsOf(t, node, work): Promise<string[]> {
-  await using own = new AsyncDisposableStack();
-  const warnings: string[] = [];
-  const directory = mkdtempSync(join(folder, "nodes-"));
-  const [near, far] = await Promise.all(
-    ["near", "far"].map(async (id) => {
-      const host = own.use(
-        await createHost({ id, listen: "tcp://127.0.0.1:*", directory: join(directory, id) }),
-      );
-      const warn = (text) => id === node && /local setting/.test(text) && warnings.push(text);
-      const participants = [postgres({ name: "west", pool })];
-      return {
-        host,
-        node: own.use(await createCoordinator(Object.assign(host, { warn }), { participants })),
-      };
-    }),
-  );
-  near.host.transport.connect("far", far.host.transport.address);
-  far.host.transport.connect("near", near.host.transport.address);
+/** Runs the work as the role `tenant`, and expects a commit. */
+async function asTenant(t, node, work): Promise<void> {
   const west = { node, name: "west", session: postgresSession };
-  const outcome = await near.node.transaction(
-    async (tx) => {
-      const clientOf = () => new PrismaClient({ adapter: asPrismaAdapter(tx.on(west)) });
-      await tx.on(west).query("SET LOCAL ROLE tenant");
-      await work(clientOf(), clientOf, tx.on(west));
-    },
-    { timeoutMs: 60_000 },
-  );
+  const outcome = await run(async (tx) => {
+    const clientOf = () => new PrismaClient({ adapter: asPrismaAdapter(tx.on(west)) });
+    await tx.on(west).query("SET LOCAL ROLE tenant");
+    await work(clientOf(), clientOf, tx.on(west));
+  });
   t.is(outcome.error ?? outcome.status, "committed");
-  return warnings;
 }
 
-for (const node of ["near", "far"])
-  onServer(`${node}: a bypass that stays on causes a warning, and the manual's does not`, async (t) => {
+for (const node of ["local", "remote"])
+  onServer(`${node}: a bypass ends with its $transaction`, async (t) => {
     await pool.query(`CREATE ROLE tenant; GRANT ALL ON account TO tenant; ALTER TABLE account ENABLE ROW LEVEL SECURITY;
       CREATE POLICY own ON account TO tenant USING (id::text = current_setting('app.tenant', true));
       CREATE POLICY bypass ON account TO tenant USING (current_setting('app.bypass', true) = 'on')`);
@@ -428,7 +406,7 @@ for (const node of ["near", "far"])
     const count = async (db, name, value) =>
       (await db.$transaction([set(db, name, value), db.account.count()]))[1];
 
-    const quiet = await warningsOf(t, node, async (db, clientOf) => {
+    await asTenant(t, node, async (db, clientOf) => {
       t.is(await withBypass(db, db.account.count()), 2);
       t.is(await db.account.count(), 0);
       t.deepEqual(
@@ -440,21 +418,23 @@ for (const node of ["near", "far"])
         t.is(await own.account.count(), 1);
       });
     });
-    t.deepEqual(quiet, []);
 
-    for (const later of [
-      (db) => count(db, "app.tenant", "1"),
-      (db) => db.account.count(),
-      (_db, clientOf) => count(clientOf(), "app.tenant", "1"),
-      async (_db, _clientOf, session) => (await session.query("SELECT * FROM account")).rowCount,
-    ]) {
-      const warnings = await warningsOf(t, node, async (db, ...others) => {
-        await count(db, "app.bypass", "on");
-        t.deepEqual([await later(db, ...others), await later(db, ...others)], [2, 2]);
+    await asTenant(t, node, async (db, clientOf, session) => {
+      await set(db, "app.tenant", "1");
+      for (const later of [
+        () => count(db, "app.tenant", "2"),
+        () => db.account.count(),
+        () => count(clientOf(), "app.other", "1"),
+        async () => (await session.query("SELECT * FROM account")).rowCount,
+      ]) {
+        t.deepEqual([await count(db, "app.bypass", "on"), await later()], [2, 1], `${later}`);
+        t.deepEqual([await count(db, "role", "none"), await later()], [2, 1], `${later}`);
+      }
+      await db.$transaction(async (own) => {
+        await set(own, "app.bypass", "on");
+        t.deepEqual([await clientOf().account.count(), await own.account.count()], [1, 2]);
       });
-      t.is(warnings.length, 1, `${later}`);
-      t.regex(warnings[0], /"app.bypass"/);
-    }
+    });
   });
 
 onServer("Prisma 8 fails with the version to install", async (t) => {

@@ -21,6 +21,8 @@ export interface MysqlConnection {
   destroy(): void;
 }
 
+export type Ask = (sql: string) => Promise<(string | null)[][]>;
+
 /** Runs one of the participant's own statements. Its rows are lists of strings, whatever the pool's options are. */
 export async function run(connection: MysqlConnection, sql: string): Promise<(string | null)[][]> {
   const [rows] = await connection.query({ sql, rowsAsArray: true, nestTables: false });

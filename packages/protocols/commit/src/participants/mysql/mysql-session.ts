@@ -1,5 +1,5 @@
 import type { Perform } from "../participant.ts";
-import { queryOperation } from "../portable-query.ts";
+import { sendQuery } from "../portable-query.ts";
 import type { QueryResult } from "../postgres/postgres-session.ts";
 
 /** `rowCount` is the number of rows, or `affectedRows` of `mysql2` for a statement that returns no rows. */
@@ -10,7 +10,6 @@ export interface MysqlResult<Row> extends QueryResult<Row> {
 
 /** Operations on a MySQL or MariaDB database in a transaction. */
 export interface MysqlSession {
-  /** The values are not copied, so do not change them until the call has ended. */
   query<Row = Record<string, unknown>>(
     text: string,
     values?: readonly unknown[] | Readonly<Record<string, unknown>>,
@@ -24,7 +23,7 @@ export class PerformingMysqlSession implements MysqlSession {
 
   constructor(perform: Perform) {
     this.perform = perform;
-    this.query = (text, values) => perform(queryOperation(text, values)) as Promise<MysqlResult<never>>;
+    this.query = (text, values) => sendQuery(perform, text, values);
   }
 }
 

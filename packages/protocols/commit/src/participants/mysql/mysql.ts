@@ -9,8 +9,10 @@ import { ignore } from "../database-server.ts";
 import { type DriverOptions, isDriverOperation, serveDriverQuery } from "../driver-query.ts";
 import type { Participant, ParticipantHost, PreparedTransaction } from "../participant.ts";
 import type { Claim } from "../pool-observer.ts";
+import { isRemoteQuery, resultFor } from "../portable-query.ts";
 import { checkQuery } from "../query.ts";
 import { idsOf, RecoverySchedule } from "../recovery-schedule.ts";
+import { accessOf } from "../statement-access.ts";
 import { deploymentRule, type PeerBranches, type SharesDatabase } from "../takeover/takeover.ts";
 import type { ReportsWaits, Spans, Waits, WaitsRequest } from "../waits.ts";
 import { mysqlOptionsOf, plainMysqlResult } from "./as-mysql-pool.ts";
@@ -18,6 +20,7 @@ import { mysqlPeers, peersAmong } from "./mysql-peers.ts";
 import type { MysqlCallbackPool, MysqlConnection, MysqlPool } from "./mysql-pool.ts";
 import { type MysqlSession, mysqlSession } from "./mysql-session.ts";
 import { mysqlView } from "./mysql-view.ts";
+import { TableEngines } from "./table-engines.ts";
 import { XaBranch } from "./xa-branch.ts";
 import { isReplica, XaServer } from "./xa-server.ts";
 import { databasePrefixOf, namesOf, prefixOf, sessionLock } from "./xid.ts";
@@ -32,6 +35,11 @@ export interface MysqlOptions {
    * must be the same on all nodes, and unique: a copy of the deployment needs another. Default: none.
    */
   readonly deployment?: string | undefined;
+  /**
+   * The tables with an engine such as MyISAM whose changes may outlast an abort. Any other such table makes the participant refuse
+   * writes. Name a table of another database as `database.table`. Default: none.
+   */
+  readonly tablesWithoutRollback?: readonly string[] | undefined;
 }
 
 type InnerPool = Partial<MysqlCallbackPool & { config: { connectionLimit: number }; _connectionQueue: [] }>;
@@ -40,6 +48,13 @@ const table: OptionTable<MysqlOptions> = {
   name: { is: [isNodeId, "be 1 to 64 characters of [A-Za-z0-9._-]"] },
   pool: { is: [(pool) => typeof (pool as MysqlPool)?.getConnection === "function", "be a Pool of mysql2"] },
   deployment: deploymentRule,
+  tablesWithoutRollback: {
+    default: [],
+    is: [
+      (names) => Array.isArray(names) && names.every((one) => typeof one === "string"),
+      "be a list of table names",
+    ],
+  },
 };
 
 /** A server can become a replica while a transaction is prepared. Asking costs a round trip, so a quick decision does not ask. */
@@ -48,8 +63,13 @@ const switchoverMsMin = 250;
 /** Makes a MySQL or MariaDB database a participant. The server stores prepared transactions (`XA PREPARE`). */
 export function mysql(options: MysqlOptions): Participant<MysqlSession> {
   refuseConnectionString("mysql", options);
-  const { name, pool, deployment } = chooseOptions("mysql", options, table);
-  return new Mysql(name, "promise" in pool ? pool.promise() : pool, deployment);
+  const { name, pool, deployment, tablesWithoutRollback } = chooseOptions("mysql", options, table);
+  return new Mysql(
+    name,
+    "promise" in pool ? pool.promise() : pool,
+    deployment,
+    new TableEngines(name, tablesWithoutRollback),
+  );
 }
 
 /** Has no `commitAlone`: if the result of a one-phase commit is lost, the server cannot report the outcome later. */
@@ -62,6 +82,7 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits, SharesDatabase {
   readonly #branches: Map<TransactionId, XaBranch> = new Map();
   /** Includes the transactions whose queries were all refused here. The server does not know these, and may be read-only. */
   readonly #working: Set<TransactionId> = new Set();
+  readonly #engines: TableEngines;
   #host: ParticipantHost | undefined;
   /** Both are empty until the server has named the database. */
   #database = "";
@@ -71,8 +92,9 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits, SharesDatabase {
   #server: XaServer | undefined;
   #schedule: RecoverySchedule | undefined;
 
-  constructor(name: string, pool: MysqlPool, deployment: string | undefined) {
+  constructor(name: string, pool: MysqlPool, deployment: string | undefined, engines: TableEngines) {
     this.name = name;
+    this.#engines = engines;
     this.deployment = deployment;
     // Each call of `promise()` returns another wrapper of the same pool. A wrapper of the user's is not shared.
     const inner = (pool as { pool?: InnerPool }).pool;
@@ -96,6 +118,9 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits, SharesDatabase {
       const prefix = await this.#ownPrefix();
       const names = await server.prepared(() => this.#schedule!.sawReplica());
       if (isFirst) for (const warning of await server.inspect()) host.warn(warning);
+      const refusal = await server.outside((ask) => this.#engines.refresh(ask, this.#database));
+      // The start is not refused, so that prepared transactions can end.
+      if (isFirst && refusal !== undefined) host.warn(refusal);
       const others = names.filter((name) => !name.startsWith(prefix) && !name.startsWith(this.#serverPrefix));
       this.#schedule!.sawOthers(
         host,
@@ -154,8 +179,9 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits, SharesDatabase {
       return serveDriverQuery(operation, async (query) =>
         plainMysqlResult(await this.#query(claim, query, mysqlOptionsOf(query.options))),
       );
-    const [result] = await this.#query(claim, operation);
-    if (Array.isArray(result)) return { rows: result, rowCount: result.length };
+    const results = await this.#query(claim, operation);
+    const [result] = isRemoteQuery(operation) ? plainMysqlResult(results) : results;
+    if (Array.isArray(result)) return resultFor(operation, { rows: result, rowCount: result.length });
     const { affectedRows, insertId } = result as { affectedRows: number; insertId: number | string };
     return { rows: [], rowCount: affectedRows, insertId };
   }
@@ -167,7 +193,14 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits, SharesDatabase {
     this.#schedule!.began();
     const { id } = claim;
     const begin = (): XaBranch => new XaBranch(this.connections, claim, namesOf(this.#prefix, id), text);
-    return getOrCreate(this.#branches, id, begin).query(text, values, options);
+    const branch = getOrCreate(this.#branches, id, begin);
+    const { readsPlainly, mayLock } = accessOf(text, "mysql");
+    const waits = readsPlainly && claim.spans();
+    branch.mayLock ||= mayLock;
+    return branch.query(text, values, options, async (ask) => {
+      if (mayLock) await this.#engines.check(ask, text);
+      if (waits) await branch.awaitEarlierCommits(this.#server!, this.#host, ask);
+    });
   }
 
   reportWaits(request: WaitsRequest): Promise<Waits> {
@@ -181,6 +214,9 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits, SharesDatabase {
     const server = this.#server!;
     const { xid } = branch.names;
     const isReadOnly = await server.within(branch.isReadOnly());
+    // The next holder of a lock must find the transaction prepared in its other databases.
+    branch.isHeld = isReadOnly && branch.mayLock;
+    if (branch.isHeld) return "yes";
     branch.hasEnded = true;
     await server.within(branch.run(`XA END ${xid}`));
     const last = isReadOnly ? `XA COMMIT ${xid} ONE PHASE` : `XA PREPARE ${xid}`;
@@ -192,7 +228,7 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits, SharesDatabase {
   }
 
   commit(id: TransactionId): Promise<void> {
-    return this.#finish(id, "COMMIT");
+    return this.#finish(id, this.#branches.get(id)?.isHeld ? "ROLLBACK" : "COMMIT");
   }
 
   abort(id: TransactionId): Promise<void> {
@@ -203,6 +239,7 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits, SharesDatabase {
   async #finish(id: TransactionId, verb: "COMMIT" | "ROLLBACK"): Promise<void> {
     const branch = this.#branches.get(id);
     if (branch === undefined && verb === "ROLLBACK" && this.#working.delete(id)) return;
+    if (branch !== undefined) branch.isAborted = true;
     if (branch?.running) await this.#server!.allowToEnd(branch.running);
     if (branch?.isUsable && (await this.#finishOnOwnConnection(branch, verb)))
       return this.#release(id, branch);

@@ -1,9 +1,23 @@
+import { OptionError } from "@coterie/host";
 import type { ConnectionQueue } from "../connection-queue.ts";
-import { ignore } from "../database-server.ts";
+import { type DatabaseServer, ignore } from "../database-server.ts";
 import type { DriverOptions } from "../driver-query.ts";
+import { awaitEarlierCommits } from "../earlier-commits.ts";
+import type { ParticipantHost } from "../participant.ts";
 import type { Claim } from "../pool-observer.ts";
-import { errorNumberOf, isReadOnly, type MysqlConnection, readOnlyVariables, run } from "./mysql-pool.ts";
+import {
+  type Ask,
+  errorNumberOf,
+  isReadOnly,
+  type MysqlConnection,
+  readOnlyVariables,
+  run,
+} from "./mysql-pool.ts";
+import { listPrepared } from "./xa-server.ts";
 import { type Names, sessionLock } from "./xid.ts";
+
+/** The statement was not sent, so the connection is still usable. */
+class Refusal extends Error {}
 
 /** One XA transaction, with the connection that it holds from its first query until it has ended. */
 export class XaBranch {
@@ -20,6 +34,12 @@ export class XaBranch {
   isLost = false;
   /** The first failed query. The server undoes only this statement, but the transaction must not be committed. */
   failure: unknown;
+  /** A statement may have locked rows. */
+  mayLock = false;
+  /** The transaction has no changes, but stays open until the decision because its end would release its locks. */
+  isHeld = false;
+  /** Ends the wait of a plain read. */
+  isAborted = false;
   /** Whether XA END was sent. */
   hasEnded = false;
   /** When XA PREPARE was sent. */
@@ -77,7 +97,8 @@ export class XaBranch {
       if (this.#released) throw new Error("The transaction has ended.");
       return await act(connection);
     } catch (error) {
-      if (errorNumberOf(error) === undefined) this.isLost = true;
+      if (errorNumberOf(error) === undefined && !(error instanceof Refusal || error instanceof OptionError))
+        this.isLost = true;
       throw error;
     } finally {
       this.#busy--;
@@ -88,13 +109,24 @@ export class XaBranch {
     return this.#use((connection) => run(connection, sql));
   }
 
+  /** `before` runs when the earlier queries have ended. */
   async query(
     sql: string,
     values: unknown,
-    options?: DriverOptions,
+    options: DriverOptions | undefined,
+    before: (ask: Ask) => Promise<void>,
   ): Promise<[result: unknown, fields: unknown]> {
     try {
-      const sent = this.#use((connection) => connection.query({ ...options, sql }, values));
+      const earlier = this.#latest;
+      const sent = this.#use(async (connection) => {
+        const own = (): MysqlConnection => {
+          if (this.#released || this.isAborted) throw new Refusal("The transaction has ended.");
+          return connection;
+        };
+        await earlier?.catch(ignore);
+        await before((text) => run(own(), text));
+        return own().query({ ...options, sql }, values);
+      });
       this.#latest = sent;
       const result = await sent;
       if (writing.test(sql)) this.#countersAtStart = undefined;
@@ -103,6 +135,17 @@ export class XaBranch {
       this.failure ??= error;
       throw error;
     }
+  }
+
+  /** `XA RECOVER` lists the whole server. It takes no snapshot, so the transaction's first read still does. */
+  async awaitEarlierCommits(
+    server: DatabaseServer,
+    host: ParticipantHost | undefined,
+    ask: Ask,
+  ): Promise<void> {
+    await awaitEarlierCommits(server, host, this.#claim, async () =>
+      (await listPrepared(ask)).map((name) => ({ name, transaction: name.slice(name.indexOf(":") + 1) })),
+    );
   }
 
   /** Asks the server, because a SELECT can call a function that writes. */

@@ -1,10 +1,15 @@
 import { type Host, OptionError } from "@coterie/host";
 import { connectMs, DatabaseServer } from "../database-server.ts";
 import type { Connections } from "../takeover/spare-connections.ts";
-import { errorNumberOf, isReadOnly, type MysqlConnection, readOnlyVariables, run } from "./mysql-pool.ts";
+import {
+  type Ask,
+  errorNumberOf,
+  isReadOnly,
+  type MysqlConnection,
+  readOnlyVariables,
+  run,
+} from "./mysql-pool.ts";
 import { formatId, type Names } from "./xid.ts";
-
-type Ask = (sql: string) => Promise<(string | null)[][]>;
 
 const errors = { noSuchThread: 1094, unknownXid: 1397, resourceManager: 1401, rolledBack: 1402 } as const;
 
@@ -62,16 +67,8 @@ export class XaServer extends DatabaseServer {
         );
       // See "Restrictions on XA Transactions" in MySQL's manual, and its bug 98709. MariaDB's numbers are all higher.
       if (hasBinlog === "1" && numberOf(version!) < 8_000_030)
-        warnings.push(
-          `${name} runs ${version} with a binary log, so it can lose its part of a committed transaction in a crash. Use MySQL 8.0.30 or newer.`,
-        );
-      const tables = await ask(
-        `SELECT table_name FROM information_schema.tables JOIN information_schema.engines USING (engine)
-         WHERE table_schema = DATABASE() AND xa = 'NO' ORDER BY 1 LIMIT 10`,
-      );
-      if (tables.length > 0)
-        warnings.push(
-          `${name} cannot roll back changes to these tables: ${tables.join(", ")}. Use ENGINE = InnoDB for tables that transactions change.`,
+        throw new OptionError(
+          `${name} runs ${version} with a binary log, so it can lose its part of a committed transaction in a crash. Use MySQL 8.0.30 or newer, or turn the binary log off.`,
         );
       return warnings;
     });
@@ -86,6 +83,11 @@ export class XaServer extends DatabaseServer {
       }
       return listPrepared(ask);
     });
+  }
+
+  /** Runs statements outside a transaction. */
+  outside<Result>(act: (ask: Ask) => Promise<Result>): Promise<Result> {
+    return this.#connected(act);
   }
 
   /** Returns the pool's default database; empty if it has none. */
@@ -166,7 +168,7 @@ export async function isReplica(ask: Ask): Promise<boolean> {
   return isReadOnly((await ask(`SELECT ${readOnlyVariables}`))[0]!);
 }
 
-async function listPrepared(ask: Ask): Promise<string[]> {
+export async function listPrepared(ask: Ask): Promise<string[]> {
   const rows = await ask("XA RECOVER").catch((cause: unknown) => {
     // MySQL reports the missing privilege as a fatal error, and advises checking the data.
     if (errorNumberOf(cause) !== errors.resourceManager) throw cause;

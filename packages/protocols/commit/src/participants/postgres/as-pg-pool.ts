@@ -91,11 +91,14 @@ export function pgOptionsOf({ unparsed, ...options }: DriverOptions = {}): Drive
 /** Removes the classes of `pg`, so that the results can be compared in a replay and sent to another node. */
 export function plainPgResult(results: readonly PostgresResult[], isRemote: boolean): unknown {
   const plain = (results as PgResult[]).map(({ command, rowCount, rows, fields }) => {
-    if (isRemote)
-      for (const row of rows) for (const key of Object.keys(row)) row[key] = plainIntervals(row[key]);
+    if (isRemote) makeIntervalsPlain(rows);
     return { command, rowCount, rows, fields: fields.map((field) => ({ ...field })) };
   });
   return plain.length === 1 ? plain[0] : plain;
+}
+
+export function makeIntervalsPlain(rows: PostgresResult["rows"]): void {
+  for (const row of rows) for (const key of Object.keys(row)) row[key] = plainIntervals(row[key]);
 }
 
 function plainIntervals(value: object | null): unknown {

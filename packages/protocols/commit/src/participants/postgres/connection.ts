@@ -1,10 +1,23 @@
+import { OptionError } from "@coterie/host";
 import type { ConnectionQueue } from "../connection-queue.ts";
-import { ignore } from "../database-server.ts";
-import type { DriverOptions } from "../driver-query.ts";
+import { type DatabaseServer, ignore } from "../database-server.ts";
+import type { DriverQuery } from "../driver-query.ts";
+import { awaitEarlierCommits } from "../earlier-commits.ts";
+import type { ParticipantHost } from "../participant.ts";
 import type { Claim } from "../pool-observer.ts";
+import { accessOf } from "../statement-access.ts";
 import { resourceOf } from "../waits.ts";
+import type { Ask } from "./finish-prepared.ts";
+import { LocalSettings } from "./local-settings.ts";
 import type { PostgresClient, PostgresResult } from "./postgres-pool.ts";
 import { type Backend, isServerError, type Mark } from "./server.ts";
+import { statementsOf } from "./setting-changes.ts";
+
+const preparedQuery = `SELECT string_agg(gid, ' ') AS gids, current_setting('transaction_isolation') AS level
+  FROM pg_prepared_xacts WHERE database = current_database() AND gid LIKE 'coterie:%'`;
+
+/** The query was not sent, so the connection is still usable. */
+class Refusal extends Error {}
 
 /** The server session of each connection; undefined behind a pooler that uses a different session for each transaction. */
 const backends: WeakMap<PostgresClient, Backend | undefined> = new WeakMap();
@@ -29,8 +42,10 @@ export class Connection {
   reportedRows = false;
   /** Names of the functions that the queries may have called. */
   readonly called: Set<string> = new Set();
-  /** The transaction has no changes, but stays open until the decision because COMMIT would send its notifications. */
+  /** The transaction has no changes, but stays open until the decision because COMMIT would release its locks or send its notifications. */
   isHeld = false;
+  /** Ends the wait of a plain read. */
+  isAborted = false;
   /** Undefined until the transaction is prepared. */
   mark: Mark | undefined;
   /** PREPARE TRANSACTION was sent: the server may have prepared the transaction, or may still do so. */
@@ -39,6 +54,9 @@ export class Connection {
   backend: Backend | undefined;
   readonly #pool: ConnectionQueue<PostgresClient>;
   readonly #claim: Claim;
+  readonly #localSettings: LocalSettings = new LocalSettings();
+  /** The queries so far, while they have only changed settings. The transaction can then begin again unnoticed. */
+  #preamble: [text: string, values?: unknown[] | undefined][] | undefined = [];
 
   constructor(pool: ConnectionQueue<PostgresClient>, claim: Claim, prefix: string) {
     this.#pool = pool;
@@ -67,7 +85,9 @@ export class Connection {
       const owner = resourceOf(prefix).toString(36);
       const applicationName = `coterie ${id.slice(-47)} ${owner}`.replace(/[^\w.: -]/g, "");
       // Not set with a SELECT, because SET TRANSACTION must come before any query.
-      await client.query(`SET LOCAL application_name = '${applicationName}'`);
+      const label = `SET LOCAL application_name = '${applicationName}'`;
+      await client.query(label);
+      this.#preamble!.push([label]);
       this.backend = { pid: null, startedAt: null, applicationName };
     }
     this.#claim.session = this.backend.applicationName ?? String(this.backend.pid);
@@ -83,23 +103,73 @@ export class Connection {
     return this.isBusy && this.#client ? this.#lastQuery : undefined;
   }
 
-  async query(text: string, values?: readonly unknown[], options?: DriverOptions): Promise<PostgresResult> {
+  /** Sends one of the participant's own statements. */
+  query(text: string, values?: unknown[]): Promise<PostgresResult> {
+    return this.#inTurn((client) => client.query(text, values));
+  }
+
+  /** Sends a query of the user. `spans`: the transaction has used another participant. */
+  perform(
+    server: DatabaseServer,
+    host: ParticipantHost | undefined,
+    { text, values, options, inner }: DriverQuery,
+    spans: boolean,
+  ): Promise<PostgresResult> {
+    const statements = statementsOf(text, values);
+    const changes = statements.flatMap((one) => one.changes);
+    const waits = spans && accessOf(text, "postgres").readsPlainly;
+    return this.#inTurn(async (client) => {
+      const ask: Ask = (own, given) => {
+        if (this.#released || this.isAborted) throw new Refusal("The transaction has ended.");
+        return client.query(own, given);
+      };
+      const askAndRecord: Ask = (own, given) => {
+        this.#preamble?.push([own, given]);
+        return ask(own, given);
+      };
+      await this.#localSettings.before(askAndRecord, inner, changes);
+      if (waits) await this.#awaitEarlierCommits(server, host, ask);
+      const copied = values && [...values];
+      if (statements.every(({ onlySets }) => onlySets)) this.#preamble?.push([text, copied]);
+      else this.#preamble = undefined;
+      // `pg` also accepts an object. `PostgresClient` does not require that, because only `asPgPool` needs it.
+      return ask(options === undefined ? text : ({ ...options, text } as unknown as string), copied);
+    });
+  }
+
+  async #awaitEarlierCommits(
+    server: DatabaseServer,
+    host: ParticipantHost | undefined,
+    ask: Ask,
+  ): Promise<void> {
+    let level = "";
+    await awaitEarlierCommits(server, host, this.#claim, async () => {
+      const [row] = (await ask(preparedQuery)).rows;
+      level = row.level;
+      const names: string[] = row.gids?.split(" ") ?? [];
+      return names.map((name) => ({ name, transaction: name.split(":").slice(3).join(":") }));
+    });
+    // At these levels, the first query takes the snapshot for all others. Even without a wait, a branch can commit
+    // between that snapshot and the list.
+    if (this.#preamble === undefined || !/repeatable|serializable/.test(level)) return;
+    for (const [text, values] of [["ROLLBACK; BEGIN"], ...this.#preamble] as const) await ask(text, values);
+  }
+
+  async #inTurn(act: (client: PostgresClient) => Promise<PostgresResult>): Promise<PostgresResult> {
     const before = this.isBusy ? this.#lastQuery : undefined;
     const ended = Promise.withResolvers<void>();
     this.#lastQuery = ended.promise;
     this.#busy++;
     try {
-      const copied = values && [...values];
       const client = await this.#begun;
       if (before !== undefined) {
         await before;
         if (this.#released) throw new Error("The transaction has ended.");
       }
-      // `pg` also accepts an object. `PostgresClient` does not require that, because only `asPgPool` needs it.
-      const query = options === undefined ? text : ({ ...options, text } as unknown as string);
-      return await client.query(query, copied);
+      return await act(client);
     } catch (error) {
-      if (!isServerError(error)) this.isLost = true;
+      if (!isServerError(error) && !(error instanceof Refusal || error instanceof OptionError))
+        this.isLost = true;
       throw error;
     } finally {
       this.#busy--;

@@ -1,86 +1,67 @@
-// Prisma's transactions join the outer one, so PostgreSQL does not end their local settings. Finds the statements that get one.
-import type { DriverQuery } from "../driver-query.ts";
-import type { ParticipantHost } from "../participant.ts";
-import { type SettingChange, statementsOf } from "./setting-changes.ts";
+// Prisma's transactions join the outer one, so PostgreSQL does not end their local settings.
+import { OptionError } from "@coterie/host";
+import type { Ask } from "./finish-prepared.ts";
+import type { SettingChange } from "./setting-changes.ts";
 
-interface Leftover {
-  readonly value: string | undefined;
-  /** The inner transactions that have set this value themselves. */
-  readonly setters: Set<number>;
-}
+/** In the order of their first change. Null for a setting that the server does not know yet. */
+type Values = Map<string, string | null>;
 
-/** The settings of one transaction at one database, as far as the texts of its statements show them. */
-class LocalSettings {
-  /** The values that the program has set for the whole transaction. */
-  readonly #lasting: Map<string, string | undefined> = new Map();
-  readonly #leftovers: Map<string, Leftover> = new Map();
+const isRole = (name: string): boolean => name === "role" || name === "session_authorization";
 
-  /** Returns the names of the settings that the query gets from another inner transaction. */
-  follow({ text, values, inner }: DriverQuery): string[] {
-    const found = new Set<string>();
-    for (const { changes, onlySets } of statementsOf(text, values)) {
-      for (const change of changes) this.#apply(change, inner);
-      if (onlySets) continue;
-      for (const [name, { setters }] of this.#leftovers)
-        if (inner === undefined || !setters.has(inner)) found.add(name);
+/**
+ * Lets only the statements of an inner transaction see its local settings. The texts show the names, and the server the values.
+ * It switches between statements, and not when an inner transaction ends, because those of several clients can overlap.
+ */
+export class LocalSettings {
+  /** The inner transaction of the latest statement. */
+  #current: number | undefined;
+  /** The values that its local settings have replaced. */
+  #replaced: Values = new Map();
+  readonly #suspended: Map<number, Values> = new Map();
+
+  /** Call it before each query, in their order. Throws `OptionError` if a change could not be undone. */
+  async before(ask: Ask, inner: number | undefined, changes: readonly SettingChange[]): Promise<void> {
+    if (inner !== this.#current) await this.#switchTo(ask, inner);
+    if (inner === undefined) return;
+    const local = changes.filter(({ isLocal }) => isLocal).map(({ name }) => name ?? "");
+    if (local.some((name) => name.startsWith("(")))
+      throw new OptionError(
+        "A $transaction of Prisma sets a local setting with a computed name, which could not be restored at its end. Pass the name as a string or a parameter.",
+      );
+    // A value for the session lasts. A reset may only be meant to end a local value, and must not end a weaker role too.
+    for (const { name, value, isLocal } of changes)
+      if (!isLocal && value !== undefined) this.#replaced.delete(name!);
+    // A change of the session's user also resets the role.
+    const names = local.flatMap((name) => (isRole(name) ? ["role", name] : name));
+    const unsaved = [...new Set(names)].filter((name) => !this.#replaced.has(name));
+    for (const [name, value] of await read(ask, unsaved)) this.#replaced.set(name, value);
+  }
+
+  async #switchTo(ask: Ask, inner: number | undefined): Promise<void> {
+    if (this.#replaced.size > 0) {
+      this.#suspended.set(this.#current!, await read(ask, [...this.#replaced.keys()]));
+      // Backwards, because a role may be needed to undo what was set with it.
+      await write(ask, [...this.#replaced].reverse());
     }
-    return [...found];
-  }
-
-  #apply({ name, value: given, isLocal }: SettingChange, inner: number | undefined): void {
-    if (name === undefined) {
-      for (const settings of [this.#lasting, this.#leftovers])
-        for (const one of settings.keys())
-          if (one !== "role" && one !== "session_authorization") settings.delete(one);
-      return;
-    }
-    const isCustom = name.includes(".");
-    const value = (isCustom && given === "") || (name === "role" && given === "none") ? undefined : given;
-    const lasting = this.#lasting.get(name);
-    const leftover = this.#leftovers.get(name);
-    const isSwitchedOff = isCustom && isOff(lasting) && isOff(value) && switchesOff(leftover, value);
-    if (inner === undefined || !isLocal || value === lasting || isSwitchedOff) {
-      this.#lasting.set(name, value);
-      this.#leftovers.delete(name);
-    } else if (leftover !== undefined && leftover.value === value) leftover.setters.add(inner);
-    else this.#leftovers.set(name, { value, setters: new Set([inner]) });
+    const own: Values = this.#suspended.get(inner!) ?? new Map();
+    this.#suspended.delete(inner!);
+    this.#current = inner;
+    this.#replaced = await read(ask, [...own.keys()]);
+    await write(ask, [...own]);
   }
 }
 
-const isOff = (value: string | undefined): boolean => /^(?:off|false|f|no|0|)$/i.test(value ?? "");
-
-/** A first `off` may itself be a bypass, as in `app.checks = off`, and a 0 after another number may be a tenant. */
-function switchesOff(leftover: Leftover | undefined, value: string | undefined): boolean {
-  if (value === undefined) return true;
-  return !isOff(leftover?.value) && (value !== "0" || leftover?.value === "1");
+async function read(ask: Ask, names: readonly string[]): Promise<Values> {
+  if (names.length === 0) return new Map();
+  const columns = names.map((_, at) => `pg_catalog.current_setting($${at + 1}, true) AS v${at}`);
+  const [row] = (await ask(`SELECT ${columns}`, [...names])).rows;
+  return new Map(names.map((name, at) => [name, row[`v${at}`]]));
 }
 
-const warningsMax = 64;
-
-/** Warns once of each setting, so that a harmless one does not hide a bypass. It shows no value, which may be a secret. */
-export class LocalSettingWarnings {
-  readonly #participant: string;
-  readonly #settingsOf: WeakMap<object, LocalSettings> = new WeakMap();
-  readonly #warned: Set<string> = new Set();
-
-  constructor(participant: string) {
-    this.#participant = participant;
-  }
-
-  /** Call it for each query of a transaction's connection, in their order. */
-  follow(host: ParticipantHost | undefined, connection: object, query: DriverQuery): void {
-    if (!this.#settingsOf.has(connection)) this.#settingsOf.set(connection, new LocalSettings());
-    const names = this.#settingsOf
-      .get(connection)!
-      .follow(query)
-      .filter((name) => !this.#warned.has(name));
-    if (names.length === 0 || this.#warned.size >= warningsMax) return;
-    for (const name of names) this.#warned.add(name);
-    const shown = names.map((name) =>
-      /^[\w.]{1,128}$/.test(name) ? `the local setting "${name}"` : "a local setting",
-    );
-    host?.warn(
-      `A statement at ${this.#participant} has run with ${shown.join(" and ")} of an earlier $transaction of Prisma. Inside coordinator.transaction, a local setting or role lasts until the whole transaction ends. Reset it at the end of its $transaction, or set it again at the start of each. If it should last, set it outside $transaction.`,
-    );
-  }
+async function write(ask: Ask, values: readonly (readonly [string, string | null])[]): Promise<void> {
+  // Setting the session's user resets the role, so the role follows it again.
+  const role = values.filter(([name]) => name === "role");
+  const all = values.flatMap((one) => (one[0] === "session_authorization" ? [one, ...role] : [one]));
+  const calls = all.map((_, at) => `pg_catalog.set_config($${2 * at + 1}, $${2 * at + 2}, true)`);
+  if (calls.length > 0) await ask(`SELECT ${calls}`, all.flat());
 }

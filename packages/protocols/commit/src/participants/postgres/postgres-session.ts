@@ -1,5 +1,5 @@
 import type { Perform } from "../participant.ts";
-import { queryOperation } from "../portable-query.ts";
+import { sendQuery } from "../portable-query.ts";
 
 /** The result of a query, as in `pg`. */
 export interface QueryResult<Row> {
@@ -9,7 +9,6 @@ export interface QueryResult<Row> {
 
 /** Operations on a database in a transaction. */
 export interface PostgresSession {
-  /** The values are not copied, so do not change them until the call has ended. */
   query<Row = Record<string, unknown>>(text: string, values?: readonly unknown[]): Promise<QueryResult<Row>>;
 }
 
@@ -25,8 +24,7 @@ export class PerformingPostgresSession implements PostgresSession {
 
   constructor(perform: Perform) {
     this.perform = perform;
-    this.query = <Row>(text: string, values?: readonly unknown[]) =>
-      perform(queryOperation(text, values)) as Promise<QueryResult<Row>>;
+    this.query = (text, values) => sendQuery(perform, text, values);
   }
 }
 

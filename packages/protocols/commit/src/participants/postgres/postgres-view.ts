@@ -1,7 +1,7 @@
-import { type Resource, rootFinder } from "../../core/wait-for-graph.ts";
+import { type Edge, type Resource, rootFinder } from "../../core/wait-for-graph.ts";
 import { ignore } from "../database-server.ts";
 import type { Claim, View } from "../pool-observer.ts";
-import { type Position, resourceOf } from "../waits.ts";
+import { type Position, resourceOf, votesOf } from "../waits.ts";
 import type { PostgresClient } from "./postgres-pool.ts";
 
 type Client = PostgresClient & {
@@ -18,6 +18,7 @@ const lookQuery = (post: readonly number[]): string => `BEGIN ISOLATION LEVEL RE
   SELECT count(pg_try_advisory_xact_lock_shared(((${tag << 12} + i) << 32) + n))
   FROM unnest('{${[post.length, ...post]}}'::bigint[]) WITH ORDINALITY AS post(n, i);
   SELECT pid::text, application_name AS label,
+    CASE WHEN NOT bool_and(granted) THEN substring(min(query) FROM 'PREPARE[ ]TRANSACTION .coterie:[^:]+:[^:]+:([[:alnum:]_.:-]+)') END AS voter,
     concat_ws(' ', pid, virtualtransaction, extract(epoch FROM pg_postmaster_start_time())) AS name,
     CASE WHEN NOT bool_and(granted) THEN nullif(array_to_string(pg_blocking_pids(pid), ' '), '') END AS blockers,
     string_agg(objid::text, ' ' ORDER BY classid) FILTER (WHERE locktype = 'advisory' AND classid::bigint >> 12 = ${tag}) AS post
@@ -49,7 +50,7 @@ export function postgresView(model: object, options: object | undefined): View {
         .flat()
         .at(-1)!;
       const sessions = new Map(rows.map((row) => [row.pid as string, row]));
-      // A prepared transaction has no session, and waits for nothing.
+      // A prepared transaction has no session, and waits for no lock.
       const resource = (pid: string): Resource => resourceOf(sessions.get(pid)?.name);
       const labelled = new Map(rows.map((row) => [row.label as string, row]));
       const rootsOf = rootFinder((pid: string) => sessions.get(pid)?.blockers?.split(" ") ?? [], resource);
@@ -60,6 +61,9 @@ export function postgresView(model: object, options: object | undefined): View {
       const posts: number[][] = rows.map((row) => row.post?.split(" ").map(Number) ?? []);
       return {
         positions: new Map(claims.map((claim) => [claim, positionOf(claim)])),
+        groups: rows.flatMap(({ pid, voter }) =>
+          voter ? rootsOf(pid).map((root): Edge => [votesOf(voter), root, 0]) : [],
+        ),
         // A post begins with its length, because a reader may see only some of its locks.
         posts: posts.map(([length, ...numbers]) => (numbers.length === length ? numbers : [])),
       };

@@ -1,4 +1,5 @@
 // Reads from a query's text which settings its statements change.
+import { split, type Token, textOf, tokensOf } from "../sql-tokens.ts";
 
 export interface SettingChange {
   /** In lower case. The role is the setting `role`. Undefined for `RESET ALL`. */
@@ -14,13 +15,8 @@ export interface Statement {
   readonly onlySets: boolean;
 }
 
-/** A keyword, a name or a sign in lower case, or the content of a string, a quoted name or a parameter. */
-type Token = string | { readonly quoted: string };
-
-const tokenPattern =
-  /\s+|--.*|\/\*|[eE]'(?<escaped>[^'\\]*(?:(?:\\[\s\S]|'')[^'\\]*)*)'|'(?<plain>[^']*(?:''[^']*)*)'|"(?<name>[^"]*(?:""[^"]*)*)"|(?<tag>\$(?:[^\W\d]\w*)?\$)(?<body>[\s\S]*?)\k<tag>|\$(?<parameter>\d+)|(?<word>[\w\x80-\uffff][\w$\x80-\uffff]*|::|\S)/y;
 /** Does not match the SET of an UPDATE, because reading a long text takes time. */
-const maySet = /set_config|SET\b(?<=(?:^|;|\*\/|--.*[\n\r])\s*(?:RE)?SET)/i;
+const maySet = /set_config|SET\s+LOCAL|SET\b(?<=(?:^|;|\*\/|--.*[\n\r])\s*(?:RE)?SET)/i;
 
 /** The settings that have a syntax of their own. */
 const phrases: Readonly<Record<string, string>> = {
@@ -31,63 +27,29 @@ const phrases: Readonly<Record<string, string>> = {
   names: "client_encoding",
 };
 
-/** Returns the statements of a text. Does not look into functions or `DO` blocks. */
+/** Returns the statements of a text. Does not look into functions. */
 export function statementsOf(text: string, values: readonly unknown[] | undefined): Statement[] {
   if (!maySet.test(text)) return [{ changes: [], onlySets: false }];
-  return split(tokensOf(text, values), 0, ";")
+  return split(tokensOf(text, "postgres", values), 0, ";")
     .filter((tokens) => tokens.length > 0)
     .map((tokens) =>
       tokens[0] === "set" || tokens[0] === "reset"
         ? { changes: changesOfSet(tokens), onlySets: true }
-        : statementWithCalls(tokens),
+        : tokens[0] === "do"
+          ? { changes: changesInBlock(tokens, 0), onlySets: false }
+          : statementWithCalls(tokens),
     );
 }
 
-function tokensOf(text: string, values: readonly unknown[] | undefined): Token[] {
-  const tokens: Token[] = [];
-  for (let at = 0; at < text.length; ) {
-    tokenPattern.lastIndex = at;
-    const match = tokenPattern.exec(text)!;
-    at = match[0] === "/*" ? endOfComment(text, at) : tokenPattern.lastIndex;
-    const { escaped, plain, name, body, parameter, word } = match.groups!;
-    const quoted = escaped ?? plain?.replaceAll("''", "'") ?? name ?? body;
-    if (quoted !== undefined) tokens.push({ quoted });
-    else if (word !== undefined) tokens.push(word.toLowerCase());
-    else if (parameter !== undefined) tokens.push(tokenOf(values?.[Number(parameter) - 1]));
-  }
-  return tokens;
+/** Finds the local changes that a `DO` block may make, also with the strings that it executes. */
+function changesInBlock(tokens: readonly Token[], depth: number): SettingChange[] {
+  const changes = tokens.flatMap((token, at) => {
+    if (token === "set" && tokens[at + 1] === "local") return changesOfSet(split(tokens, at, ";")[0]!);
+    if (typeof token === "string" || depth === 2 || !maySet.test(token.quoted)) return [];
+    return changesInBlock(tokensOf(token.quoted, "postgres"), depth + 1);
+  });
+  return [...changes, ...statementWithCalls(tokens).changes].filter(({ isLocal }) => isLocal);
 }
-
-function tokenOf(value: unknown): Token {
-  if (value === undefined || value === null) return "null";
-  return { quoted: typeof value === "object" ? "(object)" : String(value) };
-}
-
-/** PostgreSQL's comments can be nested. */
-function endOfComment(text: string, start: number): number {
-  let depth = 0;
-  for (const { 0: sign, index } of text.slice(start).matchAll(/\/\*|\*\//g)) {
-    depth += sign === "/*" ? 1 : -1;
-    if (depth === 0) return start + index + 2;
-  }
-  return text.length;
-}
-
-/** Splits at the separators outside parentheses. Stops at a closing parenthesis that has no opening one. */
-function split(tokens: readonly Token[], start: number, separator: string): Token[][] {
-  const parts: Token[][] = [[]];
-  for (let at = start, depth = 0; at < tokens.length; at++) {
-    const token = tokens[at]!;
-    if (token === "(") depth++;
-    if (token === ")" && --depth < 0) break;
-    if (token === separator && depth === 0) parts.push([]);
-    else parts.at(-1)!.push(token);
-  }
-  return parts;
-}
-
-const textOf = (token: Token | undefined): string =>
-  typeof token === "object" ? token.quoted : (token ?? "");
 
 function changesOfSet([verb, ...tokens]: readonly Token[]): SettingChange[] {
   const isLocal = tokens[0] === "local" && tokens[1] !== ".";
@@ -115,7 +77,7 @@ function statementWithCalls(tokens: readonly Token[]): Statement {
       const given = split(tokens, at + 2, ",");
       const [name, value, isLocal] = given.map(argumentOf);
       changes.push({
-        name: name?.toLowerCase() ?? "",
+        name: typeof given[0]![0] === "object" ? name!.toLowerCase() : `(${name})`,
         value,
         isLocal: !/^\s*(?:f|false|n|no|off|0)\s*$/i.test(isLocal ?? "false"),
       });

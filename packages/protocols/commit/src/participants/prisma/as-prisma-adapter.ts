@@ -32,10 +32,13 @@ let transactionCount = 0;
 
 /**
  * Returns a driver adapter for Prisma 7: `new PrismaClient({ adapter: asPrismaAdapter(tx.on(participant)) })`. All queries of
- * that client run in the session's transaction, which aborts if Prisma rolls anything back. A local setting or role of
- * a `$transaction` lasts until the session's transaction ends. Throws `OptionError`.
+ * that client run in the session's transaction, which aborts if Prisma rolls anything back. Throws `OptionError`.
  */
-export function asPrismaAdapter(session: PostgresSession): PrismaAdapter {
+export function asPrismaAdapter(session: PostgresSession): PrismaAdapter;
+export function asPrismaAdapter(session: PostgresSession, options?: unknown): PrismaAdapter {
+  // `map` adds a number.
+  if (typeof options === "object" && Object.values(options ?? {}).some((one) => one !== undefined))
+    throw new OptionError("asPrismaAdapter has no options. Instead of schema, give each model @@schema.");
   if (!(session instanceof PerformingPostgresSession))
     throw new OptionError(
       "asPrismaAdapter expects tx.on(participant), where the participant is a PostgreSQL database. Outside a transaction, use @prisma/adapter-pg.",

@@ -335,20 +335,21 @@ needs(
   "PostgreSQL",
   postgresPrograms,
   test.serial,
-)("a write to a foreign table commits with a warning", async (t) => {
+)("a write to a foreign table is refused, even within a block", async (t) => {
   const [server] = await sharedServers();
-  const [pool, warnings] = [server.pool(), []];
+  const pool = server.pool();
   const { host, user } = server.address;
   await pool.query(`CREATE EXTENSION postgres_fdw; CREATE TABLE near (n int);
     CREATE SERVER own FOREIGN DATA WRAPPER postgres_fdw OPTIONS (host '${host}', dbname 'postgres');
     CREATE USER MAPPING FOR CURRENT_USER SERVER own OPTIONS (user '${user}');
     CREATE FOREIGN TABLE far (n int) SERVER own OPTIONS (table_name 'near')`);
   const participant = postgres({ name: "foreign", pool });
-  await participant.recover({ ...diskHost(), warn: (text) => /table far/.test(text) && warnings.push(text) });
-  for (const [count, text] of ["SELECT * FROM far", "DO 'BEGIN INSERT INTO far VALUES (1); END'"].entries()) {
-    const id = next();
-    await participant.perform(id, { text });
-    if ((await participant.prepare(id, [])) === "yes") await participant.commit(id);
-    t.deepEqual([warnings.length, (await pool.query("SELECT * FROM near")).rowCount], [count, count]);
-  }
+  await participant.recover({ ...diskHost(), warn() {} });
+  const [reader, writer] = [next(), next()];
+  await participant.perform(reader, { text: "SELECT * FROM far" });
+  t.is(await participant.prepare(reader, []), "read-only");
+  await participant.perform(writer, { text: "DO 'BEGIN INSERT INTO far VALUES (1); END'" });
+  await t.throwsAsync(participant.prepare(writer, []), { message: /foreign table far/ });
+  await participant.abort(writer);
+  t.is((await pool.query("SELECT * FROM near")).rowCount, 0);
 });

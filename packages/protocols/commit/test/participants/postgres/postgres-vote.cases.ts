@@ -34,9 +34,9 @@ async function open(t, { index = 0, size = 2, before = () => {}, after = () => {
   return { server, admin, real, sent, create, scalar, onVote };
 }
 
-async function recovered({ create }, warn = () => {}) {
+async function recovered({ create }) {
   const participant = create();
-  await participant.recover({ ...diskHost(), warn });
+  await participant.recover({ ...diskHost(), warn() {} });
   return participant;
 }
 
@@ -96,20 +96,25 @@ onPostgres("a transaction that reports only rows of a notifying view is not refu
   t.deepEqual(heard, ["1", "2"]);
 });
 
-onPostgres("a transaction that reports only foreign rows commits with a warning", async (t) => {
-  const database = await open(t);
-  const { host, user } = database.server.address;
-  await database.admin.query(`CREATE EXTENSION IF NOT EXISTS postgres_fdw;
+onPostgres(
+  "a transaction that reports only foreign rows is refused, unless it has one participant",
+  async (t) => {
+    const database = await open(t);
+    const { host, user } = database.server.address;
+    await database.admin.query(`CREATE EXTENSION IF NOT EXISTS postgres_fdw;
     CREATE SERVER loop FOREIGN DATA WRAPPER postgres_fdw OPTIONS (host '${host}', dbname 'postgres');
     CREATE USER MAPPING FOR CURRENT_USER SERVER loop OPTIONS (user '${user}');
     CREATE FOREIGN TABLE far_ballot (n int) SERVER loop OPTIONS (table_name 'ballot')`);
-  const warnings = [];
-  const participant = await recovered(database, (text) => warnings.push(text));
-  t.like(await participant.perform(id(1), { text: "UPDATE far_ballot SET n = 7" }), { rowCount: 1 });
-  t.is(await participant.prepare(id(1), []), "read-only");
-  t.is(await database.scalar("SELECT n FROM ballot"), 7);
-  t.regex(warnings.join(), /foreign table far_ballot/);
-});
+    const participant = await recovered(database);
+    t.like(await participant.perform(id(1), { text: "UPDATE far_ballot SET n = 7" }), { rowCount: 1 });
+    await t.throwsAsync(participant.prepare(id(1), []), { message: /foreign table far_ballot/ });
+    await participant.abort(id(1));
+    t.is(await database.scalar("SELECT n FROM ballot"), 0);
+    await participant.perform(id(2), { text: "UPDATE far_ballot SET n = 7" });
+    await participant.commitAlone(id(2));
+    t.is(await database.scalar("SELECT n FROM ballot"), 7);
+  },
+);
 
 onPostgres("if the return to the savepoint fails, only the first such vote fails", async (t) => {
   const before = (text) => text.startsWith("ROLLBACK TO") && Promise.reject(new Error("The proxy refuses."));

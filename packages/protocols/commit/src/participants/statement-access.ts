@@ -1,0 +1,100 @@
+// Reads from a query's text how it uses rows. Doubt counts as a plain read, which only costs a round trip.
+import { type Dialect, split, type Token, textOf, tokensOf } from "./sql-tokens.ts";
+
+export interface Access {
+  /** It may read rows that it neither locks nor writes. */
+  readonly readsPlainly: boolean;
+  /** It may lock or write rows. */
+  readonly mayLock: boolean;
+}
+
+const wordsOf = (text: string): ReadonlySet<unknown> => new Set(text.split(" "));
+
+const writing = wordsOf("insert update delete replace");
+/** Other statements, such as CALL, may do anything. */
+const readable = wordsOf("select with values ( set reset show savepoint release rollback lock notify");
+const afterTables = wordsOf("where group having window order limit returning set union intersect except for");
+/** The words before a parenthesis that call no function of the user. */
+const builtIn = wordsOf(
+  "select from join on using where and or not in any all exists as values over by when then else union cast coalesce nullif count sum min max avg now concat lower upper set_config current_setting nextval currval lastval last_insert_id row_count pg_notify hashtext hashtextextended get_lock release_lock",
+);
+
+/** One level of parentheses. */
+interface Scope {
+  /** In other scopes, FROM belongs to a function such as `extract`. */
+  isQuery?: boolean;
+  isInTables?: boolean;
+  /** The entries of its FROM, and those of them that are tables. */
+  sources: number;
+  tables: number;
+  locks?: "all" | "some";
+  /** Its name in WITH, which within it still means a table. */
+  name?: string | undefined;
+}
+
+/** Saves reading the long text of a simple write. */
+const simpleWrite =
+  /^\s*(?:INSERT|UPDATE|REPLACE|DELETE\s+FROM)\b(?![\s\S]*(?:\b(?:FROM|JOIN|USING|TABLE|SELECT)\b|;\s*\S))/i;
+
+export function accessOf(text: string, dialect: Dialect): Access {
+  if (simpleWrite.test(text)) return { readsPlainly: false, mayLock: true };
+  const all = split(tokensOf(text, dialect), 0, ";")
+    .filter((tokens) => tokens.length > 0)
+    .map(accessOfStatement);
+  return { readsPlainly: all.some((one) => one.readsPlainly), mayLock: all.some((one) => one.mayLock) };
+}
+
+function accessOfStatement(tokens: readonly Token[]): Access {
+  if (!readable.has(tokens[0]) && !writing.has(tokens[0])) return { readsPlainly: true, mayLock: true };
+  const scopes: Scope[] = [{ sources: 0, tables: 0 }];
+  /** The names of WITH. Their own scopes show what they read. */
+  const subqueries = new Set<string>();
+  let [readsPlainly, locks, calls] = [false, writing.has(tokens[0]), false];
+  const close = ({ sources, tables, locks, name }: Scope): void => {
+    if (name !== undefined) subqueries.add(name);
+    readsPlainly ||= tables > 0 && locks !== "all" && !(locks === "some" && sources === 1);
+  };
+  for (const [at, token] of tokens.entries()) {
+    const [scope, before, next] = [scopes.at(-1)!, tokens[at - 1], tokens[at + 1]];
+    if (token === "(") {
+      const name = textOf(before);
+      calls ||= /^[^\s\p{P}\p{S}]|^_/u.test(name) && !builtIn.has(name) && !name.includes("_advisory_");
+      scopes.push({ sources: 0, tables: 0, name: before === "as" ? textOf(tokens[at - 2]) : undefined });
+    } else if (token === ")") close(scopes.pop()!);
+    else if (token === "union" || token === "intersect" || token === "except") {
+      close(scope);
+      scopes[scopes.length - 1] = { sources: 0, tables: 0 };
+    } else if (isLockClause(tokens, at)) {
+      locks = true;
+      scope.locks = next === "of" ? "some" : "all";
+    } else if (token === "select" || (writing.has(token) && next !== "(")) {
+      scope.isQuery = true;
+      locks ||= token !== "select";
+    } else if (afterTables.has(token)) scope.isInTables = false;
+    else if (beginsSource(scope, token, before)) {
+      scope.isInTables = true;
+      scope.sources++;
+      const isTable = next !== "(" && next !== "lateral" && !subqueries.has(textOf(next));
+      // `FOR UPDATE` does not lock what a function reads.
+      if (isTable && tokens[at + 2] === "(" && next !== "unnest") readsPlainly = true;
+      else if (isTable && next !== "unnest") scope.tables++;
+    }
+  }
+  for (const scope of scopes) close(scope);
+  // Like a trigger, a function in a statement that writes or locks is part of that.
+  return { readsPlainly: readsPlainly || (calls && !locks), mayLock: locks || calls };
+}
+
+/** `FOR KEY SHARE` does not count, because it waits for no change of other columns. */
+function isLockClause(tokens: readonly Token[], at: number): boolean {
+  const [before, token] = [tokens[at - 1], tokens[at]];
+  if (token === "update") return before === "for" || (before === "key" && tokens[at - 2] === "no");
+  return token === "share" && (before === "for" || (before === "in" && tokens[at - 2] === "lock"));
+}
+
+function beginsSource({ isQuery, isInTables }: Scope, token: Token, before: Token | undefined): boolean {
+  if (token === "from") return isQuery === true && before !== "delete" && before !== "distinct";
+  if (token === ",") return isInTables === true;
+  if (token === "table") return before !== "lock";
+  return token === "join" || token === "straight_join" || (token === "using" && !isInTables);
+}

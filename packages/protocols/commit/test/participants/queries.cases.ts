@@ -1,0 +1,150 @@
+// What the participants read from a query's text, and how its values travel.
+import test from "ava";
+import { asPgPool, asPrismaAdapter, mysqlSession, postgres, postgresSession } from "../../src/index.ts";
+import { awaitEarlierCommits } from "../../src/participants/earlier-commits.ts";
+import { resultFor } from "../../src/participants/portable-query.ts";
+import { statementsOf } from "../../src/participants/postgres/setting-changes.ts";
+import { checkQuery } from "../../src/participants/query.ts";
+import { accessOf } from "../../src/participants/statement-access.ts";
+import { FakePostgres } from "../support/fake-servers.ts";
+
+const localNames = (text: string, values?: unknown[]) =>
+  statementsOf(text, values).flatMap(({ changes }) =>
+    changes.flatMap((one) => (one.isLocal ? one.name : [])),
+  );
+
+test("a local setting is noticed in each spelling", (t) => {
+  t.deepEqual(localNames("SELECT set_config($1, $2, $3)", ["App.Tenant", "x", "t"]), ["app.tenant"]);
+  for (const [name, text] of [
+    ["app.tenant", '/* a /* b */ c */ set -- d\n local "App"."Tenant" to secret'],
+    ["app.tenant", "SELECT ';'; SET LOCAL \"app.tenant\"='secret';"],
+    ["app.tenant", "SELECT pg_catalog.\"set_config\" ('app.tenant'::text, concat('secret', ')'), TRUE)"],
+    ["app.tenant", "SELECT set_config('a.b', 'c', false), SET_CONFIG($$app.tenant$$, E'secret\\'', 1 = 1)"],
+    ["app.tenant", "WITH one AS (SELECT set_config('app.tenant', 'secret', true)) SELECT * FROM one"],
+    ["app.tenant", "DO $$ BEGIN PERFORM set_config('app.tenant', 'x', true); END $$"],
+    ["role", "DO $$ BEGIN EXECUTE format('SET LOCAL ROLE %I', 'a'); END $$"],
+    ["session_authorization", "SET LOCAL SESSION AUTHORIZATION secret"],
+    ["timezone", "SET LOCAL TIME ZONE 'secret'"],
+    ["(key)", "SELECT set_config(key, value, true) FROM json_each_text('{}')"],
+  ])
+    t.deepEqual(localNames(text), [name], text);
+  for (const text of [
+    "SET TRANSACTION READ ONLY; UPDATE note\nSET local = 1",
+    "SELECT '; SET LOCAL a.b = 1', $x$set_config('a.b', '1', true)$x$ -- ; SET LOCAL a.b = 1",
+    "SELECT 1 /* /* */ ; SET LOCAL a.b = 1 */, my_set_config('a.b', '1', true)",
+  ])
+    t.deepEqual(localNames(text), [], text);
+});
+
+test("a statement reads plainly unless it writes or locks all that it reads", (t) => {
+  for (const dialect of ["postgres", "mysql"] as const) {
+    for (const text of [
+      "SELECT * FROM a",
+      "(SELECT * FROM a) -- FOR UPDATE",
+      "SELECT 'FOR UPDATE' FROM a",
+      "SELECT * FROM a FOR KEY SHARE",
+      "SELECT * FROM a, b FOR UPDATE OF a",
+      "SELECT * FROM a WHERE id IN (SELECT id FROM b) FOR UPDATE",
+      "SELECT * FROM a WHERE id IN (SELECT id FROM b FOR UPDATE)",
+      "SELECT * FROM a UNION SELECT * FROM b FOR UPDATE",
+      "SELECT * FROM a; SELECT * FROM b FOR UPDATE",
+      "SELECT balance(7)",
+      "SELECT * FROM balances(7) FOR UPDATE",
+      "WITH a AS (SELECT * FROM a) UPDATE b SET n = 1 FROM a",
+      "INSERT INTO a SELECT * FROM b",
+      "UPDATE a SET n = (SELECT max(n) FROM b)",
+      "UPDATE a SET n = b.n FROM b",
+      "UPDATE a JOIN b USING (id) SET a.n = b.n",
+      "DELETE FROM a USING b",
+      "TABLE a",
+      "CALL report()",
+    ])
+      t.true(accessOf(text, dialect).readsPlainly, text);
+    for (const text of [
+      "INSERT INTO a (n, note) VALUES (f(1), 'select from b')",
+      "INSERT INTO a SELECT * FROM unnest($1)",
+      "UPDATE a SET n = extract(epoch FROM now()) WHERE n IS DISTINCT FROM 1",
+      "/* why */ DELETE FROM a WHERE id IN (SELECT id FROM a LIMIT 1 FOR UPDATE SKIP LOCKED)",
+      "WITH one AS (SELECT id FROM a FOR UPDATE) UPDATE a SET n = 1 FROM one",
+      "SELECT f(n), m FROM a JOIN b USING (id) ORDER BY n, m FOR NO KEY UPDATE",
+      "SELECT * FROM a ORDER BY n, m FOR SHARE OF a",
+      "SELECT * FROM a LOCK IN SHARE MODE",
+      "SELECT pg_advisory_xact_lock(hashtext('a'))",
+      "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE; LOCK TABLE a",
+    ])
+      t.false(accessOf(text, dialect).readsPlainly, text);
+  }
+  t.true(accessOf("SELECT 'a\\' FOR UPDATE' FROM `a` # FOR UPDATE", "mysql").readsPlainly);
+});
+
+test("values and rows reach another node unchanged, or are refused", async (t) => {
+  const wire = (value) => JSON.parse(JSON.stringify(value));
+  const bytes = Buffer.from("c0ffee", "hex");
+  for (const session of [postgresSession, mysqlSession]) {
+    const echo = session(async (sent) => {
+      const operation = wire(sent);
+      return wire(resultFor(operation, { rows: [checkQuery(operation).values] }));
+    });
+    const send = async (values) => (await echo.query("?", values)).rows[0];
+    for (const values of [
+      [bytes, 1n],
+      [[new Date(0)]],
+      { bytes },
+      [{ bytes }],
+      [Number.NaN, -1 / 0, undefined],
+    ])
+      t.deepEqual(await send(values), values);
+    t.deepEqual(await send([new Float32Array(2).subarray(1)]), [new Uint8Array(4)]);
+    t.deepEqual(
+      await send([
+        new (class {
+          at = new Date(0);
+        })(),
+      ]),
+      [{ at: new Date(0) }],
+    );
+    t.deepEqual(await send([{ a: 1, toPostgres: () => '{"a":1}' }]), [{ a: 1 }]);
+    for (const value of [{ toPostgres: () => "1" }, { toSqlString: () => "1" }, new URL("a:b"), new Set([1])])
+      await t.throwsAsync(send([value]), { message: /Convert it/ });
+  }
+});
+
+test("a query keeps the values of its call", async (t) => {
+  const sent = [];
+  const session = postgresSession(async (operation) => void sent.push(operation.driverQuery ?? operation));
+  const create = () => [[1], { a: new Date(0) }, Buffer.of(1)];
+  for (const sender of [session, asPgPool(session)]) {
+    const values = create();
+    const done = sender.query("?", values);
+    values[0][0]++;
+    values[1].a.setTime(1);
+    values.pop().fill(2);
+    await done;
+    t.deepEqual(sent.pop().values, create());
+  }
+});
+
+test("the question that Prisma 8 asks last fails with the version to install", (t) => {
+  const session = postgres({ name: "west", pool: new FakePostgres().pool }).session(async () => {});
+  for (const given of [asPgPool(session), asPrismaAdapter(session)]) {
+    t.false("escapeIdentifier" in given);
+    t.false("totalCount" in given);
+    t.throws(() => "escapeIdentifier" in given, { name: "OptionError", message: /npm install prisma@7/ });
+  }
+});
+
+test("asPrismaAdapter refuses the options of Prisma's own adapter", (t) => {
+  const session = postgresSession(async () => {});
+  t.throws(() => asPrismaAdapter(session, { schema: "shop" }), { name: "OptionError", message: /@@schema/ });
+  t.notThrows(() => [session].map(asPrismaAdapter));
+});
+
+test("a long wait of a plain read names the transaction, and ignores later ones", async (t) => {
+  const [warnings, claim] = [[], {}];
+  let looks = 0;
+  const list = async () =>
+    (++looks < 100 ? ["early"] : ["late"]).map((name) => ({ name, transaction: name }));
+  await awaitEarlierCommits({ pause() {} }, { warn: (text) => warnings.push(text) }, claim, list);
+  t.is(looks, 100);
+  t.regex(warnings.join("\n"), /^.*transaction early.*FOR UPDATE.*$/);
+});
