@@ -78,4 +78,26 @@ export async function compareTwoServers(
         peers: { "by hand, decision stored": async () => (await load(clients, stored)).perSecond },
         others: { "by hand, decision not stored": async () => (await load(clients, unstored)).perSecond },
       });
+  const reading = async (client: number, lock: string): Promise<void> => {
+    const { status } = await coordinator.transaction(async (tx) => {
+      const all = (text: string, values: unknown[]) =>
+        Promise.all([west!, east!].map((server) => tx.on(server).query(text, values)));
+      await all(`SELECT money FROM account WHERE id = $1 ${lock}`, [client]);
+      await all(update, [1, client]);
+    });
+    if (status !== "committed") throw new Error(`A transaction was ${status}.`);
+  };
+  for (const clients of clientCounts) {
+    const rate = async (lock: string): Promise<number> =>
+      (await load(clients, (client) => reading(client, lock))).perSecond;
+    await bench.compare({
+      case: `two PostgreSQL servers, ${clients} clients, a plain read before each write`,
+      unit: "transactions/s",
+      better: "higher",
+      rounds: 5,
+      ours: () => rate(""),
+      peers: {},
+      others: { "with FOR UPDATE": () => rate("FOR UPDATE") },
+    });
+  }
 }
