@@ -1,4 +1,4 @@
-import { emitWarning, errorText, withoutContext } from "@coterie/node-kit";
+import { emitWarning, errorText, refuseUnknown, withoutContext } from "@coterie/node-kit";
 import {
   channelId,
   checkDecoded,
@@ -73,6 +73,10 @@ export class Channels {
     if (typeof codec === "function" && !("encode" in codec || "decode" in codec))
       throw new InvalidOptionError("the codec is a function: call it, as in jsonCodec()");
     refuseAsyncCodec(codec);
+    refuseUnknown("open", options, ["lane", "droppable", "lend", "borrow"], InvalidOptionError);
+    const lane = options.lane ?? "control";
+    if (lane !== "control" && lane !== "bulk")
+      throw new InvalidOptionError(`lane must be "control" or "bulk", not ${String(lane)}`);
     const id = channelId(name);
     const holder = this.#byId.get(id);
     if (holder !== undefined) throw new ChannelInUseError(name, holder.name);
@@ -82,7 +86,7 @@ export class Channels {
       name,
       id,
       codec,
-      lane: options.lane ?? "control",
+      lane,
       droppable: options.droppable ?? false,
       lend: options.lend ?? false,
       borrow: options.borrow ?? false,

@@ -1,6 +1,6 @@
 import { BinaryReader, BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 import { InvalidOptionError, UnencodableMessageError } from "@coterie/node-kit/rpc";
-import { checkDecoded, encodeInto } from "@coterie/node-kit/wire";
+import { checkDecoded, encodeInto, refuseAsyncCodec } from "@coterie/node-kit/wire";
 import type { Codec } from "@coterie/ports";
 
 const nothing = new Uint8Array(0);
@@ -10,15 +10,17 @@ const nothing = new Uint8Array(0);
  * Each field is a nested protobuf message, numbered from 1 in the order of `fields`. Add new fields at the end: a reader skips
  * fields that it does not know, and decodes a missing field from no bytes.
  *
- * Throws `InvalidOptionError` if a field has no codec. The codec throws `UnencodableMessageError` if a field is undefined.
+ * Throws `InvalidOptionError` if a field has no codec, or an async one. The codec throws `UnencodableMessageError` if a field is undefined.
  */
 export function objectCodec<Message extends object>(
   fields: { readonly [Name in keyof Message]: Codec<Message[Name]> },
 ): Codec<Message> {
   const codecs = Object.entries(fields) as [keyof Message & string, Codec<unknown>][];
-  for (const [name, codec] of codecs)
+  for (const [name, codec] of codecs) {
     if (typeof codec?.encode !== "function" || typeof codec.decode !== "function")
       throw new InvalidOptionError(`the field "${name}" needs a codec, such as jsonCodec() or bytesCodec`);
+    refuseAsyncCodec(codec);
+  }
   return {
     encode(message, writer = new BinaryWriter()) {
       for (const [index, [name, codec]] of codecs.entries()) {
@@ -40,7 +42,10 @@ export function objectCodec<Message extends object>(
         else values[number - 1] = checkDecoded(codec.decode(reader, reader.uint32()));
       }
       return Object.fromEntries(
-        codecs.map(([name, codec], index) => [name, index in values ? values[index] : codec.decode(nothing)]),
+        codecs.map(([name, codec], index) => [
+          name,
+          index in values ? values[index] : checkDecoded(codec.decode(nothing)),
+        ]),
       ) as Message;
     },
   };

@@ -9,6 +9,7 @@ import {
   TransportClosedError,
   UnreachableError,
 } from "../transport-errors.ts";
+import { checkDecoded } from "../wire/checks.ts";
 import { CallTable } from "./call-table.ts";
 import { encoded } from "./encoded.ts";
 import {
@@ -241,7 +242,7 @@ export class Calls {
       return;
     }
     try {
-      resolve(answer.code === nothing ? undefined : readBody(answer, called.response));
+      resolve(answer.code === nothing ? undefined : checkDecoded(readBody(answer, called.response)));
       this.succeeded++;
     } catch (cause) {
       const error = new RemoteError(from, called.name, "ERR_BAD_RESPONSE", "its answer cannot be decoded");

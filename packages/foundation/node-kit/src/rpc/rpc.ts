@@ -151,6 +151,8 @@ export function createRpc(
     call(to, method, request, how) {
       try {
         if (how !== undefined) checkCallOptions(how, isStrict);
+        // A plain function has no tag.
+        if (Symbol.toStringTag in Object(method.response?.decode)) refuseAsyncCodec(method.response);
       } catch (error) {
         return Promise.reject(error);
       }

@@ -1,4 +1,6 @@
+import { refuseAsync, syncResult } from "@coterie/options";
 import type { Codec, Disk } from "@coterie/ports";
+import { InvalidOptionError } from "../errors.ts";
 import { type Healing, openHealingJournal } from "./healing-journal.ts";
 import { type Journal, openJournal } from "./journal.ts";
 import type { JournalOptions } from "./options.ts";
@@ -41,10 +43,13 @@ export async function openRecordJournal<Record>(
   options: RecordJournalOptions<Record>,
 ): Promise<RecordJournal<Record>> {
   const { codec, replay, onFailure, writer, healing, ...rest } = options;
+  refuseAsync("codec.encode", codec.encode, InvalidOptionError);
+  refuseAsync("codec.decode", codec.decode, InvalidOptionError);
   const encode = (record: Record): Uint8Array => {
-    if (writer === undefined) return codec.encode(record).finish();
+    if (writer === undefined)
+      return syncResult("codec.encode", codec.encode(record), InvalidOptionError).finish();
     try {
-      codec.encode(record, writer);
+      syncResult("codec.encode", codec.encode(record, writer), InvalidOptionError);
     } catch (error) {
       // Otherwise the next record would begin with the part that was already written.
       writer.cut();
@@ -57,7 +62,8 @@ export async function openRecordJournal<Record>(
     // A decoded record may keep a view of its bytes.
     replayReuses: false,
     segmentBytes: segmentBytesFor(options.recordBytesMax, rest.segmentBytes),
-    replay: (bytes, position) => replay(codec.decode(bytes), position),
+    replay: (bytes, position) =>
+      replay(syncResult("codec.decode", codec.decode(bytes), InvalidOptionError), position),
   };
   function* records(): Iterable<Uint8Array> {
     for (const record of healing!.records()) yield codec.encode(record).finish();

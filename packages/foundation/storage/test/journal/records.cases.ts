@@ -10,7 +10,7 @@ const codec = {
   },
 };
 
-async function open(disk = memoryDisk()) {
+async function open(disk = memoryDisk(), more: object = {}) {
   const found: string[] = [];
   const failures: Error[] = [];
   const journal = await openRecordJournal(disk, {
@@ -20,6 +20,7 @@ async function open(disk = memoryDisk()) {
     segmentBytes: 8_192,
     replay: (record) => void found.push(record),
     onFailure: (error) => void failures.push(error),
+    ...more,
   });
   return { disk, journal, found, failures };
 }
@@ -74,4 +75,19 @@ test("a record that cannot be encoded is rejected, and the next ones are stored 
     written = [];
   }
   t.deepEqual(found, ["one", "two", "three"]);
+});
+
+test("a codec that returns a promise is refused, and stores no empty record", async (t) => {
+  const refusal = (name: string) => ({ code: "INVALID_OPTION", message: new RegExp(`${name} must`) });
+  const writer = { cut: () => new Uint8Array() };
+  for (const name of ["encode", "decode"])
+    await t.throwsAsync(open(undefined, { codec: { ...codec, [name]: async () => {} } }), refusal(name));
+  const late = { encode: () => Promise.resolve(), decode: () => Promise.resolve() };
+  const first = await open(undefined, { codec: late, writer });
+  await t.throwsAsync(async () => first.journal.append(["lost"]), refusal("encode"));
+  await first.journal[Symbol.asyncDispose]();
+  const second = await open(first.disk);
+  await second.journal.append(["kept"]);
+  await second.journal[Symbol.asyncDispose]();
+  await t.throwsAsync(open(first.disk, { codec: late }), refusal("decode"));
 });

@@ -22,7 +22,7 @@ export async function farCoterie(options: CoterieOptions = {}): Promise<FarEnd> 
   }
   const clock = systemClock();
   const piece = new Uint8Array(1024 * 1024);
-  createStreams({ transport, clock }).offer("endless", function* () {
+  createStreams({ transport, clock }).offer("endless", function* (_offset) {
     for (;;) yield piece;
   });
   createRpc({ transport, clock }).serve(echo, (request) => request);

@@ -1,4 +1,4 @@
-import { type Closable, closable } from "@coterie/node-kit";
+import { type Closable, closable, refuseUnknown } from "@coterie/node-kit";
 import type { AllowUndefined } from "@coterie/options";
 import type { Channel, ChannelOptions, Codec, NodeId, SendOptions, Transport, Wait } from "@coterie/ports";
 import { isNodeId } from "@coterie/ports";
@@ -6,6 +6,7 @@ import { Channels, type MessageSender, type OpenChannel } from "../channels.ts";
 import {
   AddressInUseError,
   InvalidNodeIdError,
+  InvalidOptionError,
   NobodyAnsweredError,
   PeerRefusedError,
   TransportClosedError,
@@ -38,12 +39,24 @@ export type MemoryNetworkHandle = {
   transport(id: NodeId, options?: AllowUndefined<MemoryTransportOptions>): Transport & Closable;
 };
 
+const optionNames: Record<keyof MemoryTransportOptions, true> = {
+  listen: true,
+  outboxBytesMax: true,
+  outboxRecordsMax: true,
+  recordBytesMax: true,
+  frameBytesTarget: true,
+  onError: true,
+  greeting: true,
+  onRefused: true,
+};
+
 /** Creates a network. Transports of different networks cannot reach each other. */
 export function memoryNetwork(): MemoryNetworkHandle {
   const listening = new Map<string, MemoryTransport>();
   return {
     transport(id, options = {}) {
       if (!isNodeId(id)) throw new InvalidNodeIdError(id);
+      refuseUnknown("transport", options, optionNames, InvalidOptionError);
       refuseAsyncGreeting(options.greeting);
       const address = options.listen ?? `memory://${id}`;
       if (listening.has(address)) throw new AddressInUseError(address);

@@ -71,6 +71,7 @@ test("mistakes: each pattern refuses an async codec at once, also one that would
     for (const use of [
       (host) => host.transport.open("c", codec),
       (host) => closing(t, createRpc(host)).serve({ ...echo, request: codec }, () => {}),
+      () => objectCodec({ x: codec }),
       (host) => createTopics(host, codec),
       (host) => createPusher(host, codec),
       (host) => createWorker(host, codec, [], () => {}),
@@ -141,4 +142,26 @@ test("mistakes: each pattern checks its host, and close() frees its channel", as
 
 test("mistakes: a codec's factory in place of the codec is named", (t) => {
   t.throws(() => hostOf(t).transport.open("c", jsonCodec), refusal(/call it/));
+});
+
+test("mistakes: a caller's async decode is refused before the call runs, and any other promise afterwards", async (t) => {
+  const rpc = closing(t, createRpc(hostOf(t)));
+  const served = [];
+  rpc.serve(echo, (value) => served.push(value));
+  const call = (value, decode) => rpc.call("a", { ...echo, response: { ...json, decode } }, value);
+  await t.throwsAsync(
+    call(1, async () => {}),
+    refusal(/decode must/),
+  );
+  const error = await t.throwsAsync(call(2, () => Promise.resolve()));
+  t.regex(error.cause.message, /decode must/);
+  t.deepEqual(served, [2]);
+});
+
+test("mistakes: a channel and a transport in memory refuse options that they would ignore", (t) => {
+  const { transport } = hostOf(t);
+  t.throws(() => transport.open("c", json, { dropable: true }), refusal(/Did you mean droppable/));
+  t.throws(() => transport.open("c", json, { lane: "Bulk" }), refusal(/"control" or "bulk"/));
+  t.notThrows(() => transport.open("c", json, { lane: "bulk", droppable: undefined }));
+  t.throws(() => memoryNetwork().transport("a", { outboxBytes: 1 }), refusal(/Did you mean outboxBytesMax/));
 });
