@@ -42,6 +42,7 @@ function lossOf(value: unknown, depth: number, options: JsonLossOptions): Loss |
   const base = isArray && prototype !== null ? Object.getPrototypeOf(prototype) : prototype;
   if (base !== null && Object.getPrototypeOf(base) !== null && !(options.allowsInstances && hasFields(value)))
     return { found: `an instance of ${prototype.constructor?.name ?? "a class"}`, path: [] };
+  if (!options.allowsToJson && definesItsJson(value)) return undefined;
   for (const key of isArray ? value.keys() : Object.keys(value)) {
     const member = (value as Record<string | number, unknown>)[key];
     // A property that is undefined reads the same after JSON has left it out.
@@ -51,6 +52,12 @@ function lossOf(value: unknown, depth: number, options: JsonLossOptions): Loss |
     return loss;
   }
   return options.checksKeys ? lostKeyOf(value) : undefined;
+}
+
+/** A `toJSON` that was hidden on one object is no accident: it gives the form in which its author sends the object. */
+function definesItsJson(value: object): boolean {
+  if (typeof (value as { toJSON?: unknown }).toJSON !== "function") return false;
+  return Object.getOwnPropertyDescriptor(value, "toJSON")?.enumerable === false;
 }
 
 /** False for built-in classes such as `Map` and `Error`, and for classes whose fields are all private. */

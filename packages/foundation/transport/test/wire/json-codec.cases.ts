@@ -33,3 +33,9 @@ test("a value arrives unchanged, or is refused with its path", (t) => {
   const sent = { ...plain, row: Object.assign(Object.create(null), plain.row), missing: undefined };
   t.deepEqual(codec.decode(codec.encode(sent).finish()), plain);
 });
+
+test("a plain object with a hidden toJSON is sent in that form, whatever its fields hold", (t) => {
+  const codec = jsonCodec();
+  const operation = Object.defineProperty({ bytes: Buffer.of(1) }, "toJSON", { value: () => "packed" });
+  t.deepEqual(codec.decode(codec.encode({ operation }).finish()), { operation: "packed" });
+});
