@@ -275,6 +275,12 @@ export type RemoteCode =
    */
   | "ERR_UNKNOWN_STREAM"
   /**
+   * A stream was resumed, and its source gave other bytes than before.
+   * - May have happened: no
+   * - What to do: Discard what was read. Let the source start at its offset, and offer other bytes under another name.
+   */
+  | "ERR_SOURCE_CHANGED"
+  /**
    * The worker that was assigned the pipeline task has disconnected.
    * - May have happened: yes
    * - What to do: Push the task again only if it is idempotent.
