@@ -83,9 +83,9 @@ export const planted = [
   {
     name: "promises-without-a-rehearsal",
     what: "prepares changes that SQLite cannot apply again",
-    file: "src/participants/sqlite/sqlite.ts",
-    find: "    this.#checkReplay(changeset, byTable, checkRowids);\n",
-    replace: "",
+    file: "src/participants/sqlite/changes/recording.ts",
+    find: "      replay(connection, { tables, sequences });\n      const wrong = this.#touched.find((rows) => !rows.hasResult());\n",
+    replace: "      const wrong = undefined;\n",
     test: "test/quick.test.ts",
   },
   {

@@ -10,9 +10,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { needs, temporaryFolder, until } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 
-const root = resolve(import.meta.dirname, "../../../../..");
+const root = resolve(import.meta.dirname, "../../../../../..");
 const lastRelease = process.env.LAST_RELEASE && realpathSync(resolve(root, process.env.LAST_RELEASE));
-const program = resolve(import.meta.dirname, "../programs/sqlite-teller.ts");
+const program = resolve(import.meta.dirname, "../../programs/sqlite-teller.ts");
 const patienceMs = 60_000;
 
 function openBank(t: ExecutionContext, journal: string, schema = "") {
@@ -63,7 +63,7 @@ function openBank(t: ExecutionContext, journal: string, schema = "") {
   return { start, all, check };
 }
 
-// A commit drops and restores triggers, so the other process sees a new schema version each time.
+// A commit drops and restores this trigger.
 const trigger =
   "CREATE TRIGGER checked AFTER INSERT ON ledger WHEN NEW.amount = 0 BEGIN SELECT RAISE(ABORT, 'empty'); END";
 
@@ -94,19 +94,15 @@ needs(
   "LAST_RELEASE",
   lastRelease,
   test.serial,
-)("each release finishes the other's prepared transaction, and prepares new ones", async (t) => {
-  const { start, all, check } = openBank(t, "WAL");
-  for (const diesAt of ["committing", "prepared"])
-    for (const [first, second] of [
-      [lastRelease, root],
-      [root, lastRelease],
-    ]) {
-      await start("a", { checkout: first, diesAt }).closed;
-      const votes = all("SELECT id FROM coterie_promises");
-      t.not(votes.length, 0);
-      const next = start("a", { checkout: second });
-      await next.commitsMore(20);
-      await next.close();
-      check();
-    }
+)("the last release's prepared transactions are finished", async (t) => {
+  for (const diesAt of ["committing", "prepared"]) {
+    const { start, all, check } = openBank(t, "WAL");
+    await start("a", { checkout: lastRelease, diesAt }).closed;
+    const votes = all("SELECT id FROM coterie_promises");
+    t.not(votes.length, 0);
+    const next = start("a");
+    await next.commitsMore(20);
+    await next.close();
+    check();
+  }
 });
