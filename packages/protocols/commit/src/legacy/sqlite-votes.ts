@@ -1,10 +1,10 @@
 // Version 1 of the SQLite participant's votes, which releases up to 1.2.0 stored: a changeset of SQLite's session extension.
 // Since 1.2.0, the table `coterie_last_vote` has the vote's node and columns.
 import type { TransactionId } from "../core/transaction-id.ts";
-import { type Cell, idOf } from "../participants/sqlite/changes/cells.ts";
+import { bind, type Cell, idOf } from "../participants/sqlite/changes/cells.ts";
 import { type ChangesetTable, readChangeset } from "../participants/sqlite/changes/changeset.ts";
 import type { Cells, Changes, RowChange } from "../participants/sqlite/changes/replay.ts";
-import { tableOf } from "../participants/sqlite/changes/tables.ts";
+import { hasKey, tableOf } from "../participants/sqlite/changes/tables.ts";
 import { type Connection, isForbidden } from "../participants/sqlite/connection.ts";
 
 type Tables = [table: string, { readonly columns: readonly [name: string, ...unknown[]][] }][];
@@ -42,12 +42,10 @@ export function changesOfVersion1(
   const known = new Map(JSON.parse(lastVote(connection, participant, id)[1] ?? "[]") as Tables);
   // The statistics of ANALYZE are only hints, and have a key that their table does not declare.
   const changed = readChangeset(connection, changeset).filter(({ name }) => name !== "sqlite_stat1");
-  const tables = changed.map((table) => ({
-    name: table.name,
-    columns: known.get(table.name)?.columns.map(([name]) => name) ?? presentColumns(connection, table),
-    key: table.key,
-    rows: withoutEchoes(table),
-  }));
+  const tables = changed.map((table) => {
+    const columns = known.get(table.name)?.columns.map(([name]) => name) ?? presentColumns(connection, table);
+    return { name: table.name, columns, key: table.key, rows: withoutEchoes(connection, table, columns) };
+  });
   return { tables, sequences: [] };
 }
 
@@ -60,12 +58,29 @@ function presentColumns(connection: Connection, { name, width, key }: ChangesetT
   return now.columns.slice(0, width);
 }
 
-/** If an equal key has replaced a key, such as 1.0 and 1, a session lists the row both as updated and as inserted. */
-function withoutEchoes({ key, rows }: ChangesetTable): RowChange[] {
-  const idsOf = (cells: Cells, other?: Cells): string =>
-    idOf(key.map((i) => (cells[i] ?? other?.[i]) as Cell));
-  const updated = new Set(
-    rows.flatMap(({ before, after }) => (before && after ? [idsOf(after, before)] : [])),
+/**
+ * A session tells equal keys apart, such as 1 and 1.0, or "a" and "A" with NOCASE. So it can list a row twice, or list the
+ * deletion of a row that the transaction has inserted itself.
+ */
+function withoutEchoes(
+  connection: Connection,
+  { name, key, rows }: ChangesetTable,
+  columns: readonly string[],
+): RowChange[] {
+  const table = tableOf(connection, name);
+  if (table === undefined) return rows;
+  const keyOf = (cells: Cells, other?: Cells): Cell[] => key.map((i) => (cells[i] ?? other?.[i]) as Cell);
+  const find = connection.prepare(
+    `SELECT 1 FROM ${table.sql} WHERE ${hasKey(
+      table,
+      key.map((i) => columns[i]!),
+    )}`,
   );
-  return rows.filter(({ before, after }) => before || !updated.has(idsOf(after!)));
+  const written = new Set(
+    rows.flatMap(({ before, after }) => (before && after ? [idOf(keyOf(after, before))] : [])),
+  );
+  return rows.filter(({ before, after }) => {
+    if (before) return after !== undefined || find.all(...keyOf(before).flatMap(bind)).length > 0;
+    return written.size < written.add(idOf(keyOf(after!))).size;
+  });
 }

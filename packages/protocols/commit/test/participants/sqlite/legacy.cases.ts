@@ -69,3 +69,18 @@ test("a vote of 1.1.0 locks the file only until some process has finished it, an
   await b.participant.commitAlone!(id(3));
   t.deepEqual(rows(), [6]);
 });
+
+test("a vote of version 1 is committed although its session has told equal keys apart", async (t) => {
+  for (const [key, text, expected] of [
+    ["REAL", "INSERT INTO x VALUES (2, 1); DELETE FROM x WHERE k = 2; INSERT INTO x VALUES (3, 1)", [3, "a"]],
+    ["TEXT COLLATE NOCASE", "INSERT INTO x VALUES ('b', 1); UPDATE x SET k = upper(k)", ["A", "B"]],
+  ]) {
+    const { admin, start, rows } = sharedFile(
+      t,
+      `CREATE TABLE x (k ${key} PRIMARY KEY, n); INSERT INTO x VALUES ('a', 0)`,
+    );
+    storeVersion1(admin, text);
+    await (await start("a")).participant.commit(id(1));
+    t.deepEqual(rows("SELECT k FROM x ORDER BY k"), expected);
+  }
+});
