@@ -7,7 +7,7 @@
 import type { Host } from "@coterie/host";
 import { getOrCreate } from "../core/maps.ts";
 import { type Site, siteKey, type TransactionId } from "../core/transaction-id.ts";
-import { keyValueSession, warnOfJsonLoss } from "../participants/key-values/key-value-session.ts";
+import { keyValueSession, withPlainValue } from "../participants/key-values/key-value-session.ts";
 import { Store } from "../participants/key-values/store.ts";
 import type { Participant, Target } from "../participants/participant.ts";
 import { postgresSession } from "../participants/postgres/postgres-session.ts";
@@ -125,8 +125,7 @@ export class EarlyAnswers {
   #copy({ node = this.#host.id, name }: Target<unknown>, operation: unknown, local?: Participant): unknown {
     if (node === this.#host.id && local !== undefined && local.session !== keyValueSession)
       return local.session === postgresSession ? withOwnValues(operation) : operation;
-    warnOfJsonLoss(this.#host, name, operation);
-    return copyOf(operation);
+    return copyOf(withPlainValue(name, operation));
   }
 
   /** Follows an operation through its gateways. */

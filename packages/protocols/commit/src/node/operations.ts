@@ -1,9 +1,9 @@
-import { jsonCodec } from "@coterie/host";
+import { jsonCodec, OptionError } from "@coterie/host";
 import { within } from "@coterie/node-kit";
 import { createRpc, type Method, type Rpc } from "@coterie/transport";
 import { type Site, siteKey, siteOf, type TransactionId } from "../core/transaction-id.ts";
 import { ConflictError, EndedError, UnavailableError } from "../errors.ts";
-import { warnOfJsonLoss } from "../participants/key-values/key-value-session.ts";
+import { withPlainValue } from "../participants/key-values/key-value-session.ts";
 import type { Participant, Target } from "../participants/participant.ts";
 import {
   type Position,
@@ -92,15 +92,35 @@ export class Operations implements Disposable {
     if (node === host.id) {
       const result = await this.#work(id, name, operation, leaseMs, spans);
       core.coordinator.operationDone(id, site, incarnation, this.#validates(name), this.#isShared(name));
+      if (this.#isShared(name)) this.#refuseSecondNode(id, site);
       return result;
     }
-    warnOfJsonLoss(host, name, operation);
-    const request: Request = { transaction: id, participant: name, operation, leaseMs, spans: spans() };
+    const plain = withPlainValue(name, operation);
+    const request: Request = {
+      transaction: id,
+      participant: name,
+      operation: plain,
+      leaseMs,
+      spans: spans(),
+    };
     const { result, life, validates, shared, reportsWaits } = await this.#remote.call(site, request);
     if (reportsWaits) this.#reporters.add(siteKey(site));
     if (!core.coordinator.operationDone(id, site, life, validates, shared))
       throw new UnavailableError(`${node}/${name}`);
+    if (shared) this.#refuseSecondNode(id, site);
     return result;
+  }
+
+  /** Each node would have a part of the work, which neither sees the other's writes nor keeps its reads valid. */
+  #refuseSecondNode(id: TransactionId, { node, name }: Site): void {
+    const { coordinator } = this.#parts.core;
+    const isOther = (site: Site): boolean =>
+      site.name === name && site.node !== node && coordinator.branchAtWork(id, site)?.votesFirst === true;
+    const other = coordinator.sitesAtWork(id).find(isOther);
+    if (other !== undefined)
+      throw new OptionError(
+        `The transaction uses ${name} through several nodes: ${other.node} and ${node}. Use only one of them.`,
+      );
   }
 
   async #serve({ transaction, participant, operation, leaseMs, spans }: Request): Promise<Response> {

@@ -48,11 +48,14 @@ test("a remote operation keeps the values of its call", async (t) => {
   t.deepEqual(world.node("n2").store.peek("ada"), ["tea"]);
 });
 
-test("a remote value that JSON cannot hold commits with a warning", async (t) => {
-  for (const target of [remote, via("n3", remote)]) {
-    const { run, warnings } = await shop();
-    t.like(await run((tx) => tx.on(target).put("ada", new Map([[1, 2]]))), { status: "committed" });
-    t.regex(warnings.join(), /^carts stores JSON.*Map/);
+test("a value that JSON would change is refused, and a Date is stored as its text", async (t) => {
+  for (const target of [{ ...remote, node: "n1" }, remote, via("n3", remote)]) {
+    const { world, run } = await shop();
+    const outcome = await run((tx) => tx.on(target).put("ada", { cart: new Map([[1, 2]]) }));
+    t.like(outcome, { status: "aborted", reason: "refused" });
+    t.regex(outcome.error.message, /"ada".*would lose an instance of Map at cart/);
+    t.like(await run((tx) => tx.on(target).put("ada", [new Date(0)])), { status: "committed" });
+    t.deepEqual(world.node(target.node === "n1" ? "n1" : "n2").store.peek("ada"), [new Date(0).toJSON()]);
   }
 });
 
@@ -60,7 +63,7 @@ test("an operation that cannot be sent reports its own error, and not the timeou
   const { run } = await shop();
   const outcome = await run((tx) => void [1n, 2].map((value) => tx.on(remote).put("ada", value)));
   t.is(outcome.reason, "refused");
-  t.regex(outcome.error.message, /BigInt/);
+  t.regex(outcome.error.message, /bigint/);
 });
 
 test("a late copy of an operation does not run after a restart, but a new operation does", async (t) => {

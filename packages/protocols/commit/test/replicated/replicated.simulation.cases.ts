@@ -170,24 +170,21 @@ test("a node proposes a repeated question only once while the log of decisions i
   t.deepEqual(proposers.sort(), ["n1", "n2", "n3"]);
 });
 
-test("a transaction that uses one store through two nodes loses no write", async (t) => {
+test("a transaction that uses one store through two nodes is refused before it gets the second result", async (t) => {
   const world = await cluster(1);
   const at = (node: string) => ({ node, name: "orders", session: keyValueSession });
-  const put = (first: string, second: string) =>
-    run(world, "n1", (tx) => Promise.all([tx.on(at("n2")).put(first, 1), tx.on(at("n3")).put(second, 1)]));
-  t.like(await put("x", "y"), { status: "aborted", reason: "refused" });
-  t.like(await put("x", "x"), { status: "committed" });
-  const reads = (tx: Transaction) => Promise.all([tx.on(at("n2")).get("x"), tx.on(at("n3")).get("y")]);
-  t.like(await run(world, "n1", reads), { status: "committed", result: [1, undefined] });
-  for (const [reader, writer] of [
+  for (const [first, second] of [
     ["n2", "n3"],
-    ["n3", "n2"],
+    ["n1", "n2"],
+    ["n2", "n1"],
   ] as const) {
-    const outdated = async (tx: Transaction, { coordinator, orders }: Member) => {
-      await tx.on(at(reader)).get("x");
-      await coordinator.transaction((other) => other.on(orders).put("x", 100));
-      await tx.on(at(writer)).put("x", 2);
-    };
-    t.like(await run(world, "n1", outdated, 1), { status: "aborted" });
+    const outcome = await run(world, "n1", async (tx: Transaction) => {
+      await tx.on(at(first)).put("x", 1);
+      t.fail(`read ${await tx.on(at(second)).get("x")} after its own write`);
+    });
+    t.like(outcome, { status: "aborted", reason: "refused" });
+    t.regex(outcome.error.message, /through several nodes/);
   }
+  const reads = (tx: Transaction) => Promise.all([tx.on(at("n2")).get("x"), tx.on(at("n3")).get("y")]);
+  t.like(await run(world, "n1", reads), { status: "aborted", reason: "refused" });
 });

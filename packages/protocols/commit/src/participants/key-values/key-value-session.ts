@@ -1,7 +1,6 @@
 import { OptionError } from "@coterie/host";
 import { findJsonLoss } from "@coterie/node-kit";
-import type { ParticipantHost, Perform } from "../participant.ts";
-import { warnOnce } from "../warn-once.ts";
+import type { Perform } from "../participant.ts";
 
 /** Operations on a key-value store in a transaction. Values can be anything that JSON can represent. */
 export interface KeyValueSession {
@@ -41,6 +40,7 @@ export function validate(operation: unknown): CheckedOperation {
   if (op !== "get" && op !== "put" && op !== "delete")
     throw new OptionError(`A key-value store supports get, put and delete, not ${String(op)}.`);
   if (typeof key !== "string") throw new OptionError(`A key must be a string, not ${typeof key}.`);
+  if (op === "put" && value !== undefined) refuseJsonLoss(key, value);
   const text = op === "put" ? JSON.stringify(value) : undefined;
   if (op === "put" && text === undefined)
     throw new OptionError(
@@ -49,18 +49,24 @@ export function validate(operation: unknown): CheckedOperation {
   return { op, key, text };
 }
 
-/** Warns if the operation is a `put`, also within `via`, whose value loses content as JSON. */
-export function warnOfJsonLoss(host: ParticipantHost | undefined, name: string, operation: unknown): void {
-  const { op, value, target, operation: inner } = (operation ?? {}) as Record<string, unknown>;
-  if (name === "~") return warnOfJsonLoss(host, (target as { name: string })?.name, inner);
-  if (op !== "put" || value === undefined) return;
+function refuseJsonLoss(key: unknown, value: unknown): void {
   const loss = findJsonLoss(value, { allowsToJson: true, allowsInstances: true });
   if (loss !== undefined)
-    warnOnce(
-      host,
-      `${name} stores JSON, which loses ${loss}. Put only plain objects, arrays, strings, finite numbers, booleans and null.`,
-      `JSON in ${name}`,
+    throw new OptionError(
+      `The value of ${JSON.stringify(key)} is stored as JSON, which would lose ${loss}. Put only plain objects, arrays, strings, finite numbers, booleans and null.`,
     );
+}
+
+/** Gives a `put`, also within `via`, the plain value that its store would keep. Throws `OptionError` if that loses content. */
+export function withPlainValue(name: string, operation: unknown): unknown {
+  const fields = (operation ?? {}) as Record<string, unknown>;
+  const { op, key, value, target } = fields;
+  if (name === "~")
+    return { ...fields, operation: withPlainValue((target as { name: string })?.name, fields.operation) };
+  if (op !== "put" || value === undefined || findJsonLoss(value, { checksKeys: true }) === undefined)
+    return operation;
+  refuseJsonLoss(key, value);
+  return { ...fields, value: JSON.parse(JSON.stringify(value)) };
 }
 
 /** Adds an operation's size to the size of the transaction's changes. Throws `OptionError` if the total is too large. */

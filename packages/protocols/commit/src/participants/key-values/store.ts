@@ -3,14 +3,7 @@ import { getOrCreate } from "../../core/maps.ts";
 import type { Site, TransactionId } from "../../core/transaction-id.ts";
 import { ConflictError } from "../../errors.ts";
 import type { Participant, ParticipantHost, PreparedTransaction } from "../participant.ts";
-import {
-  addBytes,
-  type KeyValueSession,
-  keyValueSession,
-  parse,
-  validate,
-  warnOfJsonLoss,
-} from "./key-value-session.ts";
+import { addBytes, type KeyValueSession, keyValueSession, parse, validate } from "./key-value-session.ts";
 import { type Deadlocks, Locks } from "./locks.ts";
 import { ReadTurns } from "./read-turns.ts";
 import { applyChanges, type StoreJournal, type StoreState } from "./store-journal.ts";
@@ -55,7 +48,6 @@ export class Store implements KeyValues {
   readonly #prepared: StoreState["prepared"];
   readonly #works: Map<TransactionId, Work> = new Map();
   readonly #locks: Locks;
-  #host: ParticipantHost | undefined;
   #turns: ReadTurns | undefined;
 
   constructor(options: StoreOptions, state: StoreState, journal?: StoreJournal) {
@@ -81,7 +73,6 @@ export class Store implements KeyValues {
   }
 
   async recover(host?: ParticipantHost): Promise<readonly PreparedTransaction[]> {
-    this.#host = host;
     // Deadlock detection would not see a reader that waits for its turn.
     if (host !== undefined && this.#options.deadlocks === "wound-wait")
       this.#turns ??= new ReadTurns(host.clock);
@@ -90,7 +81,6 @@ export class Store implements KeyValues {
 
   async perform(id: TransactionId, operation: unknown): Promise<unknown> {
     const checked = validate(operation);
-    warnOfJsonLoss(this.#host, this.name, operation);
     const { op, key, text } = checked;
     // The journal stores UTF-8, so the change would apply to another key after a restart.
     if (this.#journal && op !== "get" && !key.isWellFormed())

@@ -1,12 +1,4 @@
-import {
-  type AllowUndefined,
-  type Closable,
-  type Host,
-  isNodeId,
-  type NodeId,
-  OptionError,
-  sleep,
-} from "@coterie/host";
+import { type AllowUndefined, type Closable, type Host, isNodeId, type NodeId, sleep } from "@coterie/host";
 import { type Chosen, chooseOptions, closable, type OptionTable, requireHost } from "@coterie/node-kit";
 import { getOrCreate } from "../../core/maps.ts";
 import type { Site, TransactionId } from "../../core/transaction-id.ts";
@@ -18,7 +10,6 @@ import {
   keyValueSession,
   parse,
   validate,
-  warnOfJsonLoss,
 } from "../key-values/key-value-session.ts";
 import type { Participant, PreparedTransaction } from "../participant.ts";
 import {
@@ -143,7 +134,6 @@ class ReplicatedStore implements ReplicatedKeyValues {
 
   async perform(id: TransactionId, operation: unknown): Promise<unknown> {
     const checked = validate(operation);
-    warnOfJsonLoss(this.#host, this.name, operation);
     const { op, key, text } = checked;
     const create = (): Work => ({
       reads: new Map(),
@@ -202,12 +192,6 @@ class ReplicatedStore implements ReplicatedKeyValues {
     if (!(await this.#log.propose({ op: "prepare", id, reads, writes, participants })))
       throw new ConflictError(this.name);
     if (work.missedKey && participants.length > 0) throw new ConflictError(this.name);
-    // If the transaction also uses this store through another node, the log keeps only the part that prepares first.
-    const isSplit = participants.some(({ name }) => name === this.name);
-    if (isSplit && !(await this.#log.read({ op: "covers", id, reads, writes })))
-      throw writes.length === 0
-        ? new ConflictError(this.name)
-        : new OptionError(`The transaction uses ${this.name} through several nodes. Use only one of them.`);
     return "yes";
   }
 

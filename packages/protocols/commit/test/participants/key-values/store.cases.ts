@@ -94,14 +94,11 @@ test("a reader that waits for its turn names the writer, but not another reader"
   t.deepEqual([await read, store.blockersOf(id(2))], [1, []]);
 });
 
-test("a value that loses content commits, with one warning", async (t) => {
-  const [store, warnings] = [keyValues({ name: "store" }), []];
-  await store.recover({ id: "a", clock: new VirtualTime(), warn: (text) => warnings.push(text) });
-  for (const value of [{ at: new Date(0), none: undefined }, { items: new Map() }, Number.NaN])
-    await store.perform(id(1), put(value));
-  await store.commitAlone!(id(1));
-  t.is(store.peek("x"), null);
-  t.regex(warnings.join("\n"), /^.*Map at items.*$/);
+test("a value that JSON would change is refused", async (t) => {
+  const store = keyValues({ name: "store" });
+  await store.perform(id(1), put({ at: new Date(0), none: undefined }));
+  await t.throwsAsync(store.perform(id(1), put({ items: new Map() })), { message: /Map at items/ });
+  await t.throwsAsync(store.perform(id(1), put(Number.NaN)), { code: "COTERIE_OPTION" });
 });
 
 test("cut keys of transactions stay distinct after a restart, and only a durable store refuses its own", async (t) => {
