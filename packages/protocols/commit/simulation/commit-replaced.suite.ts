@@ -1,4 +1,4 @@
-import { type NodeId, sleep } from "@coterie/host";
+import type { NodeId } from "@coterie/host";
 import type { Suite } from "@coterie/simulation";
 import { getOrCreate } from "../src/core/maps.ts";
 import { type Site, startOf } from "../src/core/transaction-id.ts";
@@ -57,8 +57,6 @@ export const suite: Suite<Node, Call> = {
     const servers: Servers = worlds.get(nodes) ?? { databases: new Map(), empty: new Set(), replacedAt: 0 };
     worlds.set(nodes, servers);
     if (host.epoch === 1 && servers.databases.has(host.id)) servers.empty.add(host.id);
-    // Paxos Commit tolerates a new acceptor only from ten seconds after a transaction's start.
-    if (termination === "paxos" && servers.empty.has(host.id)) await sleep(host.clock, 10_001);
     const coordinator = await createCoordinator(host, {
       participants: (termination === "quorum" ? [host.id] : [host.id, "shared"]).map((site) =>
         faults.wrap({

@@ -110,6 +110,26 @@ export const planted: readonly PlantedBug[] = [
   },
   {
     ...bug(
+      "trusts-a-copy",
+      "takes a restored folder for the original",
+      "node/log-identity.ts",
+      { find: "identity?.restoredAt !== restoredAt", replace: "identity === undefined" },
+      40,
+    ),
+    suite: "commit-restored",
+  },
+  {
+    ...bug(
+      "trusts-a-restored-log",
+      "lets a restored log of decisions abort older transactions",
+      "core/replicated/decision-machine.ts",
+      { find: "if (startOf(id) < listed.lostUntil) return null;", replace: "" },
+      80,
+    ),
+    suite: "commit-restored",
+  },
+  {
+    ...bug(
       "runs-late-work",
       "carries out an operation that was meant for an earlier process",
       "node/remote-work.ts",

@@ -11,7 +11,7 @@ export type OpenLog<Command, Result, Query, Answer> = (
   options: LogOptions<Command, Result, Query, Answer> & { readonly voters: readonly NodeId[] },
 ) => Promise<ReplicatedLog<Command, Result, Query, Answer>>;
 
-type OpenDecisionLog = OpenLog<DecisionCommand, boolean, null, DecisionCounts>;
+type OpenDecisionLog = OpenLog<DecisionCommand, boolean | null, null, DecisionCounts>;
 
 /** The replicated log that stores decisions. */
 export type DecisionLog = Awaited<ReturnType<OpenDecisionLog>>;

@@ -44,8 +44,8 @@ export const planted = [
     name: "no-majority",
     what: "counts half of the nodes as a majority",
     file: "src/core/three-phase/quorum-core.ts",
-    find: "return 2 * counted.length > members.length",
-    replace: "return 2 * counted.length > members.length - 2",
+    find: "if (2 * counted.length > members.length)",
+    replace: "if (2 * counted.length > members.length - 2)",
     test: "test/nodes.simulation.test.ts",
   },
   {

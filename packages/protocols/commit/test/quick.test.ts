@@ -13,6 +13,7 @@ import "./replicated/model.cases.ts";
 import "./participants/overlaps.cases.ts";
 import "./participants/participants.contract.cases.ts";
 import "./two-phase/reactions.cases.ts";
+import "./two-phase/recent-commits.cases.ts";
 import "./retries/replays.cases.ts";
 import "./search.cases.ts";
 import "./participants/secrets.cases.ts";

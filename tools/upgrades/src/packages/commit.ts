@@ -51,19 +51,45 @@ async function check(
   assert.deepEqual(await have("repeated"), [false, false]);
 }
 
+/** Most acceptors first start after the upgrade, so their folders are younger than the prepared transaction. */
+async function checkLateAcceptors(last: Process<typeof Nodes>, today: Process<typeof Nodes>): Promise<void> {
+  const all = [...ids, "d", "e", "f", "g"];
+  const ports = await freePorts(all.length);
+  const addresses = Object.fromEntries(all.map((id, i) => [id, `tcp://127.0.0.1:${ports[i]}`]));
+  const directory = join(folder, "paxos-late");
+  await using stack = new AsyncDisposableStack();
+  for (const id of all) for (const on of [last, today]) stack.defer(() => on.call("crash", id));
+  await Promise.all(ids.map((id) => last.call("open", id, directory, addresses, "paxos")));
+  const written = last.call("write", "interrupted");
+  for (const id of ["b", "c"])
+    await until(async () => (await last.call("metrics", id)).in_doubt === 1, 60_000);
+  await Promise.all([written, ...ids.map((id) => last.call("crash", id))]);
+  await Promise.all(all.map((id) => today.call("open", id, directory, addresses, "paxos")));
+  for (const id of ["b", "c"])
+    await until(async () => (await today.call("metrics", id)).in_doubt === 0, 60_000);
+  assert.equal(await today.call("write", "last"), "committed");
+  assert.equal(await today.call("has", "b", "interrupted"), await today.call("has", "c", "interrupted"));
+}
+
+async function report(title: string, checked: Promise<void>): Promise<void> {
+  try {
+    await checked;
+    say(`ok    ${title}`);
+  } catch (error) {
+    say(`FAIL  ${title}: ${(error as Error).message}`);
+    process.exitCode = 1;
+  }
+}
+
 export async function checkCommits(): Promise<void> {
   const program = new URL("commit-nodes.ts", import.meta.url);
   await using last = await start<typeof Nodes>("last", program, "commit");
   await using today = await start<typeof Nodes>("today", program, "commit");
   for (const termination of terminations)
-    for (const at of ["deciding", "committing"] as const) {
-      const title = `commit with ${termination}, crash while ${at}`;
-      try {
-        await check(join(folder, `${termination}-${at}`), last, today, termination, at);
-        say(`ok    ${title}`);
-      } catch (error) {
-        say(`FAIL  ${title}: ${(error as Error).message}`);
-        process.exitCode = 1;
-      }
-    }
+    for (const at of ["deciding", "committing"] as const)
+      await report(
+        `commit with ${termination}, crash while ${at}`,
+        check(join(folder, `${termination}-${at}`), last, today, termination, at),
+      );
+  await report("commit with paxos, acceptors that start after the upgrade", checkLateAcceptors(last, today));
 }

@@ -1,6 +1,9 @@
 import type { NodeId } from "@coterie/host";
 import type { CommitEffect } from "./effects.ts";
-import type { TransactionId } from "./transaction-id.ts";
+import type { Site, TransactionId } from "./transaction-id.ts";
+
+/** `too-old`: the acceptors' logs are younger than the transaction, so only another attempt can commit. */
+export type Permission = "yes" | "wait" | "too-old";
 
 /** The nodes that decide in place of the coordinator, which may have failed: acceptors, a replicated log or a quorum. */
 export interface Arbiters {
@@ -17,18 +20,22 @@ export interface Arbiters {
   mayHaveDiscarded(id: TransactionId): boolean;
   /** Stores the list of deciding nodes before a participant of this node votes. */
   join(id: TransactionId, members: readonly NodeId[], whenDurable: readonly CommitEffect[]): void;
-  /** Paxos Commit: waits for the acceptors' reports, at first `until` that time. Participants send their votes directly to the acceptors. */
-  gather(id: TransactionId, members: readonly NodeId[], now: number, until: number): void;
+  /** Paxos Commit: waits for the acceptors' reports. Participants send their votes directly to the acceptors. */
+  gather(id: TransactionId, members: readonly NodeId[], now: number): void;
+  /** Paxos Commit: called when the coordinator has aborted. */
+  stopGathering(id: TransactionId): void;
   /** Called when no participant has changed anything, so no decision is needed. */
   release(id: TransactionId, members: readonly NodeId[], now: number): void;
-  /** Whether the coordinator may ask for votes. If not, it is told later with `resume`. */
-  mayPrepare(id: TransactionId, now: number): boolean;
+  /** Returns the start of a new transaction: `wanted`, or a later time if the acceptors need that. */
+  startAt(wanted: number, now: number): number;
+  /** Whether the coordinator may ask for votes. After `wait`, it is told with `resume`. `asks`: send any missing question. */
+  mayPrepare(id: TransactionId, now: number, asks: boolean): Permission;
   /** Whether the replicated log is known to decide another node's branch. Call it again, because it may first have to ask. */
   mayTakeOver(id: TransactionId, now: number): boolean;
   /** Proposes to commit. Called when all participants have prepared. */
-  propose(id: TransactionId, members: readonly NodeId[], now: number): void;
+  propose(id: TransactionId, members: readonly NodeId[], now: number, prepared: readonly Site[]): void;
   /** Finds the outcome, or aborts an undecided transaction. Called when the coordinator does not respond or cannot continue. */
-  terminate(id: TransactionId, members: readonly NodeId[], now: number): void;
+  terminate(id: TransactionId, members: readonly NodeId[], now: number, asker?: Site): void;
   /** Called when all participants have carried out the decision, so that it can be discarded. */
   ended(id: TransactionId, members: readonly NodeId[], now: number): void;
 }

@@ -1,7 +1,9 @@
 import type { Core, NodeId } from "@coterie/host";
 import type { LogRecord, Message } from "../gen/commit.ts";
 import { type Arbiters, quorumOf } from "./arbiters.ts";
-import type { CommitEffect, OwnEffect } from "./effects.ts";
+import type { CommitEffect, DoubtCause, OwnEffect } from "./effects.ts";
+import { AcceptorAges } from "./paxos-commit/acceptor-ages.ts";
+import { otherAcceptorsOf } from "./paxos-commit/acceptor-lists.ts";
 import {
   hasRun,
   Registrations,
@@ -25,7 +27,7 @@ export type Termination = "coordinator" | "replicated" | "paxos" | "quorum" | "s
 export interface CommitCoreOptions
   extends Omit<CoordinatorCoreOptions, "arbiters" | "arbiter" | "run" | "persistLater">,
     Omit<ParticipantsCoreOptions, "arbiters">,
-    Omit<QuorumOptions, "synchronous" | "learned" | "persistLater">,
+    Omit<QuorumOptions, "synchronous" | "learned" | "undecidable" | "persistLater">,
     Omit<ReplicatedDecisionsOptions, "learned">,
     RegistrationsOptions {
   readonly termination: Termination;
@@ -40,6 +42,8 @@ export class CommitCore implements Core<Message, LogRecord, OwnEffect> {
   readonly participants: ParticipantsCore;
   readonly decisions: ReplicatedDecisions;
   readonly #quorum: QuorumCore;
+  readonly #acceptors: readonly NodeId[];
+  readonly #ages: AcceptorAges;
   readonly #registrations: Registrations;
   /** The registration of this node's run, once it has been proposed. */
   #own: { readonly id: TransactionId; isCommitted: boolean } | undefined;
@@ -63,7 +67,11 @@ export class CommitCore implements Core<Message, LogRecord, OwnEffect> {
       this.participants.learned(id, commit, at);
     };
     const synchronous = termination === "skeen-synchronous";
-    this.#quorum = new QuorumCore({ ...options, synchronous, learned, persistLater }, emit);
+    const undecidable = (id: TransactionId, cause: DoubtCause): void =>
+      this.participants.undecidable(id, cause);
+    this.#quorum = new QuorumCore({ ...options, synchronous, learned, undecidable, persistLater }, emit);
+    this.#acceptors = options.acceptors;
+    this.#ages = new AcceptorAges(options.acceptors, options.acceptorsChangedAt, emit);
     this.decisions = new ReplicatedDecisions({ ...options, learned }, emit);
     this.#registrations = new Registrations(options, emit);
     const arbiters = this.#arbiters(options);
@@ -113,18 +121,21 @@ export class CommitCore implements Core<Message, LogRecord, OwnEffect> {
       mayHaveDiscarded: (id) => quorum.mayHaveDiscarded(id),
       join: (...membership) => quorum.join(...membership),
       gather: (...transaction) => quorum.gather(...transaction),
+      stopGathering: (id) => quorum.stopGathering(id),
       release: (...transaction) => quorum.release(...transaction),
-      mayPrepare: (id, now) => {
-        if (deployment === undefined || !hasRun(id)) return true;
+      startAt: (wanted, now) => this.#ages.startAt(wanted, now),
+      mayPrepare: (id, now, asks) => {
+        if (arbiterOf(id) === "acceptors") return this.#ages.mayPrepare(id, asks);
+        if (deployment === undefined || !hasRun(id)) return "yes";
         this.#own ??= { id: registrationOf(deployment.name, id), isCommitted: false };
-        if (!this.#own.isCommitted) decisions.ask(this.#own.id, true, now);
-        return this.#own.isCommitted;
+        if (!this.#own.isCommitted) decisions.ask(this.#own.id, true, now, []);
+        return this.#own.isCommitted ? "yes" : "wait";
       },
       mayTakeOver: (id, now) => this.#registrations.isRegistered(id, now),
-      propose: (id, members, now) =>
-        inLog(id) ? decisions.ask(id, true, now) : quorum.propose(id, members, now),
-      terminate: (id, members, now) =>
-        inLog(id) ? decisions.ask(id, false, now) : quorum.terminate(id, members, now),
+      propose: (id, members, now, prepared) =>
+        inLog(id) ? decisions.ask(id, true, now, prepared) : quorum.propose(id, members, now),
+      terminate: (id, members, now, asker) =>
+        inLog(id) ? decisions.ask(id, false, now, asker ? [asker] : []) : quorum.terminate(id, members, now),
       ended: (id, members, now) => (inLog(id) ? decisions.ended(id) : quorum.ended(id, members, now)),
     };
   }
@@ -143,6 +154,11 @@ export class CommitCore implements Core<Message, LogRecord, OwnEffect> {
   }
 
   receive(from: NodeId, message: Message, now: number): void {
+    const { transaction: id } = message;
+    if (otherAcceptorsOf(message, this.#acceptors) !== undefined) {
+      if (message.kind?.$case === "prepare") this.participants.refuseAcceptors(message, now);
+      return;
+    }
     switch (message.kind?.$case) {
       case "prepare":
       case "decision":
@@ -155,11 +171,17 @@ export class CommitCore implements Core<Message, LogRecord, OwnEffect> {
       case "done":
       case "unconfirmed":
         return this.coordinator.receive({ node: from, name: message.participant }, message, now);
+      case "decidesSince":
+        this.#ages.note(from, message.kind.value, now);
+        return this.coordinator.resume(now);
+      case "unknown":
+        this.decisions.refused(id);
+        return this.participants.undecidable(id, "unknown");
       case "registered":
-        if (this.decisions.refused(message.transaction)) this.participants.undecidable(message.transaction);
-        return this.#registrations.answered(message.transaction, message.kind.value, now);
+        if (this.decisions.refused(id)) this.participants.undecidable(id, "unregistered");
+        return this.#registrations.answered(id, message.kind.value, now);
       default:
-        if (arbiterOf(message.transaction) === "replicas") this.decisions.receive(from, message, now);
+        if (arbiterOf(id) === "replicas") this.decisions.receive(from, message, now);
         else this.#quorum.receive(from, message, now);
     }
   }

@@ -33,6 +33,18 @@ export type StepState =
   | "read-only"
   | "in-doubt";
 
+/** Why no node knows the outcome of a transaction. */
+export type DoubtCause =
+  /** The coordinator's folder is new or a copy. */
+  | "lost-log"
+  /** The coordinator has forgotten commits of that age. */
+  | "forgotten"
+  /** The replicated log does not know the coordinator's run. */
+  | "unregistered"
+  /** The deciding nodes may have lost or forgotten the decision. */
+  | "unknown"
+  | "other-acceptors";
+
 /** Effects other than sending and persisting. */
 export type OwnEffect =
   /** The decision to commit is durable: call `decided`. */
@@ -48,13 +60,12 @@ export type OwnEffect =
       readonly name: string;
       readonly operations: number;
     }
-  /** A participant asks for an outcome, but this node has lost the log that contained it. */
+  /** A participant asks for an outcome, but may never get it. */
   | {
       readonly type: "unanswerable";
       readonly transaction: TransactionId;
       readonly site: Site;
-      /** It is the replicated log that does not know the coordinator's run. */
-      readonly isUnregistered?: true;
+      readonly cause: DoubtCause;
       readonly isForced?: true;
     }
   | { readonly type: "task"; readonly name: string; readonly task: Task }
@@ -64,6 +75,7 @@ export type OwnEffect =
       readonly transaction: TransactionId;
       readonly commit: boolean;
       readonly ended: readonly TransactionId[];
+      readonly participants: readonly Site[];
       /** If the log has neither this registration nor a decision, propose nothing, and pass false to `lookedUp`. */
       readonly registration?: TransactionId | undefined;
       readonly asker: NodeId;
@@ -85,7 +97,7 @@ export type CommitEffect = Effect<Message, LogRecord, OwnEffect>;
 
 export type MessageKind = NonNullable<Message["kind"]>;
 
-export type Flags = Pick<Message, "unsure" | "forced" | "recovered">;
+export type Flags = Pick<Message, "unsure" | "forced" | "recovered" | "shared">;
 
 /** Creates the effect that sends a message. `participant` is empty if the message concerns no single participant. */
 export function sendTo(
@@ -93,7 +105,7 @@ export function sendTo(
   transaction: TransactionId,
   kind: MessageKind,
   participant: string = "",
-  { unsure, forced, recovered }: Flags = {},
+  { unsure, forced, recovered, shared }: Flags = {},
 ): CommitEffect {
   return {
     type: "send",
@@ -105,6 +117,7 @@ export function sendTo(
       ...(unsure && { unsure }),
       ...(forced && { forced }),
       ...(recovered && { recovered }),
+      ...(shared && { shared }),
     },
   };
 }

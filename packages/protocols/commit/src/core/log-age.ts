@@ -1,16 +1,13 @@
 import type { NodeId } from "@coterie/host";
-import { arbiterOf, originOf, type TransactionId } from "./transaction-id.ts";
+import { originOf, type TransactionId } from "./transaction-id.ts";
 
 /** Identifies a node's log. A node cannot tell whether it has had another before: a replaced folder looks like a first one. */
 export interface LogAge {
   readonly node: NodeId;
   readonly log: string;
-  /** When the log was created, by the wall clock. 0 if its journal has no record of that. */
+  /** When the log was created or found to be a copy, by the wall clock. 0 if its journal has no record of that. */
   readonly createdAt: number;
 }
-
-/** The acceptors of a fresh cluster start at different times, and their clocks differ. */
-const acceptorsMarginMs = 10_000;
 
 /** Whether this node has coordinated the transaction with another log. */
 export function isFromLostLog({ node, log }: LogAge, id: TransactionId): boolean {
@@ -21,6 +18,5 @@ export function isFromLostLog({ node, log }: LogAge, id: TransactionId): boolean
 /** Whether another node began the transaction before this log existed. A missing record then proves nothing. */
 export function predatesLog({ node, createdAt }: LogAge, id: TransactionId): boolean {
   const origin = originOf(id);
-  const marginMs = arbiterOf(id) === "acceptors" ? acceptorsMarginMs : 0;
-  return origin !== undefined && origin.node !== node && origin.startedAt + marginMs < createdAt;
+  return origin !== undefined && origin.node !== node && origin.startedAt < createdAt;
 }

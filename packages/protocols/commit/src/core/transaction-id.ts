@@ -75,3 +75,7 @@ export function siteOf(key: string): Site {
 export const takeoverName = (participant: string): string => `${participant}/peers`;
 
 export const isTakeover = (name: string): boolean => name.endsWith(takeoverName(""));
+
+/** The name of the participant whose branches a takeover finishes. Any other name is its own. */
+export const ownerNameOf = (name: string): string =>
+  isTakeover(name) ? name.slice(0, -takeoverName("").length) : name;

@@ -1,23 +1,24 @@
-import { type Cancel, FastWriter, type Host } from "@coterie/host";
+import { type Cancel, FastWriter, type Host, type NodeId } from "@coterie/host";
 import { journalExtent } from "@coterie/node-kit";
 import { diskRoomOf, openRecordJournal, type RecordJournal } from "@coterie/storage";
 import { setLimited } from "../core/maps.ts";
-import { startOf, type TransactionId } from "../core/transaction-id.ts";
-import { type Commit, type Heuristic, LogRecord, type Membership } from "../gen/commit.ts";
+import { hasCommit, listOf, noCommits, type RecentCommits, rememberCommit } from "../core/recent-commits.ts";
+import { siteOf, startOf, type TransactionId } from "../core/transaction-id.ts";
+import { type Commit, type Heuristic, type Identity, LogRecord, type Membership } from "../gen/commit.ts";
 import { scrubJournal } from "../journal-scrub.ts";
+import { identityAfterUpgrade } from "../legacy/unmarked-log.ts";
+import { identityOf, wallOf } from "./log-identity.ts";
 
 /** The log is compacted when it has this many times the number of needed records, plus `garbageMin`. */
 const garbageFactor = 4;
 const recordBytesMax = 2 ** 20;
-/** The number of ended commits that the log remembers, of each of the two kinds. */
+/** The number of unverified commits that the log remembers. */
 const rememberedMax = 16_384;
 const idsPerRecord = 1_024;
 
 /** A node's log: unconfirmed commit decisions, votes as a subordinate, and outcomes of transactions with a key. */
 export class CoordinatorLog implements AsyncDisposable {
-  /** Distinguishes this log from earlier logs of the node. */
-  name = "";
-  createdAt = 0;
+  readonly recent: RecentCommits = noCommits();
   readonly commits: Map<TransactionId, Commit> = new Map();
   /** Votes that this node gave to superior coordinators. */
   readonly promises: Map<TransactionId, Commit> = new Map();
@@ -27,13 +28,15 @@ export class CoordinatorLog implements AsyncDisposable {
   /** Decided transactions that started up to this time have been discarded. */
   horizon = 0;
   readonly #keyed: Map<string, TransactionId> = new Map();
-  /** A confirmation can be wrong. Unverified ones are rare, and have their own list so that other commits do not displace them. */
+  /** Unverified confirmations are rare, and have their own list so that other commits do not displace them. `latest` is of 1.x. */
   readonly #remembered: Record<"latest" | "unverified", Map<TransactionId, true>> = {
     latest: new Map(),
     unverified: new Map(),
   };
   readonly #keysMax: number;
   readonly #garbageMin: number;
+  #identity: Identity | undefined;
+  readonly #unmarked = { name: "", createdAt: 0 };
   #journal: RecordJournal<LogRecord> | undefined;
   #records = 0;
   #endScrub: Cancel | undefined;
@@ -43,7 +46,12 @@ export class CoordinatorLog implements AsyncDisposable {
     this.#garbageMin = garbageMin;
   }
 
-  static async open(host: Host, keysMax: number, garbageMin: number = 4_096): Promise<CoordinatorLog> {
+  static async open(
+    host: Host,
+    keysMax: number,
+    garbageMin: number = 4_096,
+    acceptors: readonly NodeId[] = [],
+  ): Promise<CoordinatorLog> {
     const log = new CoordinatorLog(keysMax, garbageMin);
     log.#journal = await openRecordJournal(host.disk, {
       folder: "commit/decisions",
@@ -57,13 +65,27 @@ export class CoordinatorLog implements AsyncDisposable {
       onFailure: (error) => host.fail(error),
       writer: new FastWriter(),
     });
-    if (log.name === "")
-      await log.append([
-        { kind: { $case: "created", value: Math.max(0, Math.floor(host.clock.wall())) } },
-        { kind: { $case: "log", value: host.random.uint32().toString(36) } },
-      ]);
+    await log.#identify(host, acceptors);
     log.#endScrub = scrubJournal(host, log.#journal, () => log.#snapshot());
     return log;
+  }
+
+  async #identify(host: Host, acceptors: readonly NodeId[]): Promise<void> {
+    const { name, createdAt } = this.#unmarked;
+    const found =
+      this.#identity ?? (name ? identityAfterUpgrade(host, name, createdAt, wallOf(host)) : undefined);
+    const identity = identityOf(host, found, acceptors);
+    if (identity === this.#identity) return;
+    const outdated = identity.name === found?.name ? [] : [...this.memberships.values()];
+    const unsure = outdated.flatMap((one): LogRecord[] =>
+      one.decided ? [] : [{ kind: { $case: "membership", value: { ...one, unsure: true } } }],
+    );
+    // The identity comes last, so that the next start repeats this step after a crash.
+    await this.append([...unsure, { kind: { $case: "identity", value: identity } }]);
+  }
+
+  get identity(): Identity {
+    return this.#identity!;
   }
 
   /** Returns the transaction that was committed with this key. */
@@ -72,7 +94,8 @@ export class CoordinatorLog implements AsyncDisposable {
   }
 
   hasCommitted(id: TransactionId): boolean {
-    return this.#remembered.latest.has(id) || this.#remembered.unverified.has(id);
+    const { latest, unverified } = this.#remembered;
+    return hasCommit(this.recent, id) || latest.has(id) || unverified.has(id);
   }
 
   /** Resolves once the records are durable. */
@@ -81,7 +104,11 @@ export class CoordinatorLog implements AsyncDisposable {
     const written = this.#journal!.append(records);
     const kept = [this.commits, this.promises, this.#keyed, this.heuristics, this.memberships];
     const needed = kept.reduce((sum, { size }) => sum + size, 0);
-    const ids = this.#remembered.latest.size + this.#remembered.unverified.size;
+    const ids =
+      this.recent.size +
+      this.recent.lists.size +
+      this.#remembered.latest.size +
+      this.#remembered.unverified.size;
     if (this.#records > this.#garbageMin + garbageFactor * needed + ids) {
       const snapshot = [...this.#snapshot()];
       this.#records = snapshot.length;
@@ -103,11 +130,21 @@ export class CoordinatorLog implements AsyncDisposable {
   #apply({ kind }: LogRecord): void {
     this.#records++;
     switch (kind?.$case) {
+      case "identity":
+        this.#identity = kind.value;
+        break;
+      case "recent": {
+        const { participant, transactions, forgotten } = kind.value;
+        const list = listOf(this.recent, participant!);
+        for (const { coordinator, ...last } of forgotten) list.forgotten.set(coordinator, last);
+        for (const id of transactions) rememberCommit(this.recent, id, [participant!]);
+        break;
+      }
       case "log":
-        this.name = kind.value;
+        this.#unmarked.name = kind.value;
         break;
       case "created":
-        this.createdAt = kind.value;
+        this.#unmarked.createdAt = kind.value;
         break;
       case "latest":
       case "unverified":
@@ -115,7 +152,7 @@ export class CoordinatorLog implements AsyncDisposable {
           setLimited(this.#remembered[kind.$case], id, true, rememberedMax);
         break;
       case "commit":
-        setLimited(this.#remembered.latest, kind.value.transaction, true, rememberedMax);
+        rememberCommit(this.recent, kind.value.transaction, kind.value.participants);
         this.commits.set(kind.value.transaction, kind.value);
         this.promises.delete(kind.value.transaction);
         if (kind.value.key !== "") this.#remember(kind.value.key, kind.value.transaction);
@@ -153,8 +190,15 @@ export class CoordinatorLog implements AsyncDisposable {
   }
 
   *#snapshot(): Iterable<LogRecord> {
-    yield { kind: { $case: "log", value: this.name } };
-    yield { kind: { $case: "created", value: this.createdAt } };
+    yield { kind: { $case: "identity", value: this.identity } };
+    for (const [key, list] of this.recent.lists) {
+      const ids = [...list.ids];
+      const gaps = [...list.forgotten].map(([coordinator, last]) => ({ coordinator, ...last }));
+      while (ids.length + gaps.length > 0) {
+        const [transactions, forgotten] = [ids.splice(0, idsPerRecord), gaps.splice(0, idsPerRecord)];
+        yield { kind: { $case: "recent", value: { participant: siteOf(key), transactions, forgotten } } };
+      }
+    }
     for (const $case of ["latest", "unverified"] as const) {
       const ids = [...this.#remembered[$case].keys()];
       while (ids.length > 0) yield { kind: { $case, value: { transactions: ids.splice(0, idsPerRecord) } } };

@@ -35,6 +35,7 @@ import { type Coordinator, type CoordinatorEvents, eventNames, type Outcome } fr
 import type { CoordinatorLog } from "./coordinator-log.ts";
 import { withCrashPoints } from "./crash-points.ts";
 import { DeadlockWatch } from "./deadlock-watch.ts";
+import type { DecisionGap } from "./decision-gap.ts";
 import { byHand, DoubtReports } from "./doubt-reports.ts";
 import { type Commits, EarlyAnswers } from "./early-answers.ts";
 import { LogQuestions } from "./log-questions.ts";
@@ -54,6 +55,7 @@ interface NodeParts {
   readonly incarnation: number;
   /** The replicated log with decisions, if this node is a member of it. */
   readonly decisionLog: DecisionLog | undefined;
+  readonly gap: DecisionGap | undefined;
 }
 
 export class CoordinatorNode implements Coordinator {
@@ -94,7 +96,7 @@ export class CoordinatorNode implements Coordinator {
   constructor(
     host: Host,
     options: Chosen<CoordinatorOptions>,
-    { core, channel, log, incarnation, decisionLog }: NodeParts,
+    { core, channel, log, incarnation, decisionLog, gap }: NodeParts,
   ) {
     this.id = host.id;
     this.#host = host;
@@ -103,7 +105,7 @@ export class CoordinatorNode implements Coordinator {
     this.#log = log;
     this.#waiting = new Waiting(host.clock);
     this.#decisionLog = decisionLog;
-    this.#questions = new LogQuestions(core, () => this.#driver.touch());
+    this.#questions = new LogQuestions(core, gap, () => this.#driver.touch());
     this.#retries = new Retries(host.clock);
     this.#doubts = new DoubtReports(host, () => core.participants.inDoubt());
     this.#subordinate = new Subordinate({
@@ -361,8 +363,7 @@ export class CoordinatorNode implements Coordinator {
         });
       case "unanswerable":
         if (effect.site.node === this.id) this.#unanswerable.add(effect.transaction);
-        if (effect.isUnregistered) this.#doubts.unregistered(effect.transaction);
-        else if (!effect.isForced) this.#doubts.lost(effect.transaction, effect.site.node);
+        if (!effect.isForced) this.#doubts.unanswerable(effect.transaction, effect.site.node, effect.cause);
         return this.#events.emit("unanswerable", {
           transaction: effect.transaction,
           participant: effect.site,

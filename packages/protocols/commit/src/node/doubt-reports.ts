@@ -1,5 +1,6 @@
 import type { Host } from "@coterie/host";
 import { errorText } from "@coterie/node-kit";
+import type { DoubtCause } from "../core/effects.ts";
 import { isTakeover } from "../core/transaction-id.ts";
 import type { InDoubt } from "../core/two-phase/participants-core.ts";
 import type { Commit } from "../gen/commit.ts";
@@ -44,13 +45,13 @@ export class DoubtReports {
     );
   }
 
-  /** Called when a participant on `node` asks for a decision from a log that this node has lost. */
-  lost(transaction: string, node: string): void {
+  /** Called when a participant on `node` asks for a decision that may be lost. */
+  unanswerable(transaction: string, node: string, cause: DoubtCause): void {
     const now = this.#host.clock.now();
     if (now < this.#lostAt + repeatMs) return;
     this.#lostAt = now;
     this.#host.warn(
-      `Transaction ${transaction} is in doubt and holds its locks, because node ${this.#host.id} no longer has the folder with its decision. Let newer transactions finish, and start the node with that folder. If the folder is lost, ${byHand(node)}`,
+      `Transaction ${transaction} is in doubt and holds its locks, because ${explain(cause, this.#host.id)} ${byHand(node)}`,
     );
   }
 
@@ -59,16 +60,6 @@ export class DoubtReports {
     const [real, manual] = commit ? ["committed", "aborted"] : ["aborted", "committed"];
     this.#host.warn(
       `Transaction ${transaction} was ${real}, but a manual decision has ${manual} it at ${participant}. Repair the data of ${participant}.`,
-    );
-  }
-
-  /** Called when the replicated log refuses to decide a transaction of this node's participant. */
-  unregistered(transaction: string): void {
-    const now = this.#host.clock.now();
-    if (now < this.#lostAt + repeatMs) return;
-    this.#lostAt = now;
-    this.#host.warn(
-      `Transaction ${transaction} is in doubt and holds its locks, because the log of decisions does not know it under this node's deployment. If it began under another name, start the node with that name. If another deployment uses the same node ids and database, leave it. If the log was replaced, ${byHand(this.#host.id)}`,
     );
   }
 
@@ -85,6 +76,22 @@ export class DoubtReports {
   stop(): void {
     this.#cancel?.();
     this.#cancel = () => {};
+  }
+}
+
+/** Ends with the condition under which an operator must decide. */
+function explain(cause: DoubtCause, node: string): string {
+  switch (cause) {
+    case "lost-log":
+      return `node ${node} no longer has the folder with its decision: it has started with an empty folder or a copy. Let newer transactions finish, and start the node with the original folder. If the folder is lost,`;
+    case "forgotten":
+      return `node ${node} has forgotten the participant's commits of that age. A failover may have brought the transaction back. To end it,`;
+    case "unregistered":
+      return "the log of decisions does not know it under this node's deployment. If it began under another name, start the node with that name. If another deployment uses the same node ids and database, leave it. If the log was replaced,";
+    case "unknown":
+      return "the deciding nodes cannot know its outcome: their folders are newer than the transaction or restored, or they have forgotten commits of that age. To end it,";
+    case "other-acceptors":
+      return `node ${node} has had other acceptors since the transaction began. Unless one of the new acceptors knows the decision,`;
   }
 }
 

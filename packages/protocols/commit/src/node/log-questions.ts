@@ -1,16 +1,19 @@
 import type { CommitCore } from "../core/commit-core.ts";
 import type { OwnEffect } from "../core/effects.ts";
 import type { DecisionLog } from "../options.ts";
+import type { DecisionGap } from "./decision-gap.ts";
 
 /** Asks the replicated log for decisions, and passes its answers to the core. */
 export class LogQuestions {
   readonly #core: CommitCore;
+  readonly #gap: DecisionGap | undefined;
   readonly #touch: () => void;
   /** The questions that this node has proposed to the log of decisions. */
   readonly #deciding: Set<string> = new Set();
 
-  constructor(core: CommitCore, touch: () => void) {
+  constructor(core: CommitCore, gap: DecisionGap | undefined, touch: () => void) {
     this.#core = core;
+    this.#gap = gap;
     this.#touch = touch;
   }
 
@@ -27,16 +30,17 @@ export class LogQuestions {
   }
 
   async decide(log: DecisionLog, effect: Extract<OwnEffect, { type: "decide" }>): Promise<void> {
-    const { transaction, commit, ended, asker, registration } = effect;
+    const { transaction, commit, ended, participants, asker, registration } = effect;
     // A node repeats its question while the log is slow. An entry for each repetition would keep the log from catching up.
     const question = `${asker}/${transaction}/${ended.length}`;
     if (this.#deciding.has(question)) return;
     this.#deciding.add(question);
     try {
       const { decisions } = this.#core;
-      if (registration === undefined || (await knows(log, registration)) || (await knows(log, transaction)))
-        decisions.answered(asker, transaction, await log.propose({ transaction, commit, ended }));
-      else decisions.lookedUp(asker, transaction, false);
+      if (registration === undefined || (await knows(log, registration)) || (await knows(log, transaction))) {
+        const command = { transaction, commit, ended, participants, ...(await this.#gap?.fieldsOf(commit)) };
+        decisions.answered(asker, transaction, await log.propose(command));
+      } else decisions.lookedUp(asker, transaction, false);
       this.#touch();
     } catch {
       // The log has no majority or is busy. The node that asked will ask again.

@@ -2,6 +2,7 @@ import { type AllowUndefined, type Closable, type Host, type NodeId, nextOpening
 import { closable, requireHost } from "@coterie/node-kit";
 import { diskRoomOf } from "@coterie/storage";
 import { CommitCore } from "../core/commit-core.ts";
+import { mayBeForgotten } from "../core/recent-commits.ts";
 import { decisionMachine } from "../core/replicated/decision-machine.ts";
 import { drawRun } from "../core/replicated/registrations.ts";
 import { Message } from "../gen/commit.ts";
@@ -12,6 +13,7 @@ import { AcceptorLists } from "./acceptor-lists.ts";
 import type { Coordinator } from "./coordinator.ts";
 import { CoordinatorLog } from "./coordinator-log.ts";
 import { CoordinatorNode } from "./coordinator-node.ts";
+import { DecisionGap } from "./decision-gap.ts";
 import { warnOfRemoved } from "./doubt-reports.ts";
 import { Partners } from "./partners.ts";
 import { subordinateName } from "./subordinate.ts";
@@ -51,10 +53,12 @@ export async function createCoordinator(
   const chosen = { ...given, participants: [...given.participants, ...takeovers] };
   // Opened before the log, so that a second coordinator fails here and never writes to the first coordinator's journal.
   const channel = host.transport.open("commit", Message);
-  const log = await CoordinatorLog.open(host, chosen.keysMax).catch((error: unknown) => {
-    channel[Symbol.dispose]();
-    throw error;
-  });
+  const log = await CoordinatorLog.open(host, chosen.keysMax, undefined, chosen.acceptors).catch(
+    (error: unknown) => {
+      channel[Symbol.dispose]();
+      throw error;
+    },
+  );
   const { participants, termination, acceptors } = chosen;
   // A member that was added later asks only itself, because the log forwards its proposals.
   const voters = termination === "replicated" && chosen.voters.length === 0 ? [host.id] : chosen.voters;
@@ -69,12 +73,16 @@ export async function createCoordinator(
   const names = [...participants.map(({ name }) => name), subordinateName];
   warnOfRemoved(host, names, [...log.commits.values()]);
   const partners = new Partners(host);
-  const lists = new AcceptorLists(host, acceptors, log.memberships.values());
+  const lists = new AcceptorLists(host, acceptors);
+  const { identity } = log;
   const core = new CommitCore(
     {
       node: host.id,
-      log: log.name,
-      createdAt: log.createdAt,
+      log: identity.name,
+      createdAt: identity.createdAt,
+      acceptorsChangedAt: identity.acceptorsChangedAt,
+      upgradedAt: identity.upgradedAt,
+      mayBeForgotten: (id, asker) => mayBeForgotten(log.recent, id, asker),
       hasCommitted: (id) => log.hasCommitted(id),
       firstSerial: host.epoch * serialsPerStart + skipped,
       resendIntervalMs: chosen.resendIntervalMs,
@@ -86,6 +94,7 @@ export async function createCoordinator(
       promises: [...log.promises.values()],
       names,
       shared: new Set(participants.filter((one) => one.shared || one.recoversAgain).map(({ name }) => name)),
+      sharedData: new Set(participants.filter((one) => one.shared).map(({ name }) => name)),
       rememberedMax,
       termination,
       acceptors,
@@ -93,7 +102,7 @@ export async function createCoordinator(
       deployment:
         deployment === undefined
           ? undefined
-          : { name: deployment, run: drawRun(opening.random.fork("commit/run"), log.name) },
+          : { name: deployment, run: drawRun(opening.random.fork("commit/run"), identity.name) },
       memberships: [...log.memberships.values()],
       horizon: log.horizon,
       membershipsMax,
@@ -109,6 +118,7 @@ export async function createCoordinator(
     log,
     incarnation,
     decisionLog,
+    gap: decisionLog && new DecisionGap(host, decisionLog, identity, chosen.voters),
   });
   await node.firstAttempts();
   return closable(node);

@@ -47,12 +47,12 @@ test("a coordinator's log keeps each kind of record through compactions, repairs
   await forEachSeed(2, async ({ between, pick, isLikely, isFirst }) => {
     const { host, segments, repair } = hostWith("commit/decisions");
     let log = await CoordinatorLog.open(host, 1_000, 8);
-    const { name } = log;
+    const { name } = log.identity;
     const model = Object.fromEntries(kinds.map((kind) => [kind, new Map()]));
     let horizon = 0;
     const append = ($case, value) => log.append([{ kind: { $case, value } }]);
     const check = () => {
-      deepEqual([log.name, log.horizon], [name, horizon]);
+      deepEqual([log.identity.name, log.horizon], [name, horizon]);
       for (const kind of ["commits", "promises", "heuristics", "memberships"])
         deepEqual(log[kind], model[kind], kind);
       for (const [key, transaction] of model.keys) equal(log.keyed(key), transaction);
@@ -256,15 +256,20 @@ test("a coordinator's log keeps its age and its latest commits, and other commit
   const { host, repair } = hostWith("commit/decisions");
   const first = await CoordinatorLog.open(host, 1);
   const append = ($case, value) => first.append([{ kind: { $case, value } }]);
-  await append("created", 1_234);
+  await append("identity", { ...first.identity, createdAt: 1_234 });
   await append("unverified", { transactions: [id(0)] });
-  await append("latest", { transactions: Array.from({ length: 16_385 }, (_, serial) => id(serial)) });
-  await append("commit", { transaction: id(20_000), participants: [], key: "", superior: "" });
+  await append("latest", { transactions: Array.from({ length: 16_386 }, (_, serial) => id(serial)) });
+  await append("commit", {
+    transaction: id(20_000),
+    participants: [{ node: "b", name: "store" }],
+    key: "",
+    superior: "",
+  });
   await append("ended", id(20_000));
   await repair();
   await first[Symbol.asyncDispose]();
   await using log = await CoordinatorLog.open(host, 1);
-  t.is(log.createdAt, 1_234);
+  t.is(log.identity.createdAt, 1_234);
   t.deepEqual(
     [0, 1, 2, 20_000].map((serial) => log.hasCommitted(id(serial))),
     [true, false, true, true],

@@ -1,6 +1,8 @@
 // A node that has no record of a transaction must not take that for its outcome.
+import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
 import test from "ava";
+import { startOf } from "../../src/core/transaction-id.ts";
 import { createCoordinator, LostError } from "../../src/index.ts";
 
 /** A database on a server of its own, which outlives its node. It hides its transactions while it has an `error` or `isWrong`. */
@@ -27,14 +29,14 @@ function database(name) {
 /** n1 coordinates. By default, west is on n2 and east on n3. */
 async function bank(options = {}, sites = { west: "n2", east: "n3" }) {
   const [west, east] = [database("west"), database("east")];
-  const [warnings, damages] = [[], []];
+  const [warnings, damages, changed] = [[], [], {}];
   const world = new World({
     seed: 1,
     nodes: 3,
     async start(host) {
       host.warn = (text) => warnings.push(text);
       const participants = [west, east].filter(({ name }) => sites[name] === host.id);
-      const coordinator = await createCoordinator(host, { participants, ...options });
+      const coordinator = await createCoordinator(host, { participants, ...options, ...changed });
       coordinator.on("damage", (event) => damages.push(event));
       return coordinator;
     },
@@ -61,7 +63,31 @@ async function bank(options = {}, sites = { west: "n2", east: "n3" }) {
     world.start(id);
     await world.runFor(2_000);
   }
-  return { world, west, east, warnings, damages, transfer, begin, restart };
+  /** Commits at west, while east is down. */
+  async function commitHalf() {
+    east.error = new Error("The server is down.");
+    await transfer({ timeoutMs: 500 });
+    for (const id of world.ids) world.crash(id);
+    east.error = undefined;
+  }
+  /** Takes the way out that the warnings name. */
+  async function commitByHand() {
+    await world.call(sites.east, (node) => node.decide(node.inDoubt()[0], "commit"));
+    return east.outcome;
+  }
+  return {
+    world,
+    west,
+    east,
+    warnings,
+    damages,
+    changed,
+    transfer,
+    begin,
+    restart,
+    commitHalf,
+    commitByHand,
+  };
 }
 
 test("a participant that cannot confirm a commit keeps the decision alive, and delays no caller", async (t) => {
@@ -137,13 +163,79 @@ test("a replaced coordinator that is the only acceptor leaves its transaction in
   t.regex(warnings.join(), /in doubt at east/);
 });
 
-test("a fresh cluster ends a transaction that began long before its other acceptors", async (t) => {
+test("a fresh cluster asks for no votes until a majority of the acceptors has answered", async (t) => {
   const { world, west, east, transfer, restart } = await bank(paxos, { west: "n1", east: "n1" });
   for (const id of ["n2", "n3"]) world.crash(id);
-  t.like(await transfer({ timeoutMs: 15_000 }), { status: "in-doubt" });
-  for (const id of ["n2", "n3"]) await restart(id, true);
-  await world.runFor(10_000);
+  const outcome = await transfer();
+  t.like(outcome, { status: "aborted", reason: "timeout" });
+  t.regex(outcome.error.message, /No majority of the acceptors \[n1, n2, n3\]/);
+  await restart("n2", true);
+  t.like(await transfer(), { status: "committed" });
   t.deepEqual([west.outcome, east.outcome], ["committed", "committed"]);
+});
+
+test("a fresh cluster commits although the coordinator's clock is an hour behind", async (t) => {
+  const { world, transfer } = await bank(paxos);
+  world.jump("n1", -3_600_000);
+  for (const _ of [1, 2]) t.like(await transfer(), { status: "committed" });
+});
+
+test("one acceptor whose clock was wrong moves no transaction into the future", async (t) => {
+  const { world, transfer, restart } = await bank(paxos);
+  world.jump("n3", 3_600_000);
+  await restart("n3", true);
+  await transfer();
+  const { status, transaction } = await transfer();
+  t.is(status, "committed");
+  t.true(startOf(transaction) <= world.host("n1").clock.wall());
+});
+
+const replicated = { termination: "replicated", log: createRaft, voters: ["n1", "n2", "n3"] };
+for (const [name, options, ids, isAdopted] of [
+  ["the coordinator", {}, ["n1"]],
+  ["all members of a quorum", { termination: "quorum" }, ["n1", "n2", "n3"]],
+  ["all acceptors", paxos, ["n1", "n2", "n3"]],
+  ["the only acceptor", { ...paxos, acceptors: ["n2"] }, ["n2"]],
+  ["the only voter", { ...replicated, voters: ["n1"] }, ["n1"]],
+  ["all voters", replicated, ["n1", "n2", "n3"], true],
+])
+  test(`after a restore of ${name}, half of a commit waits for the operator, and new transactions commit`, async (t) => {
+    const { world, west, east, warnings, transfer, commitHalf, commitByHand } = await bank(options);
+    await world.runFor(2_000);
+    const backups = ids.map((id) => [id, world.backUp(id)]);
+    await commitHalf();
+    for (const [id, backup] of backups) world.restore(id, backup);
+    if (isAdopted) for (const id of ids) world.adopt(id);
+    // The second start must still know of the restore.
+    for (const ms of [2_000, 8_000]) {
+      for (const id of world.ids) if (world.isUp(id)) world.crash(id);
+      for (const id of world.ids) world.start(id);
+      await world.runFor(ms);
+    }
+    t.deepEqual([west.outcome, east.outcome], ["committed", undefined]);
+    t.regex(warnings.join(), /is in doubt.*because.*coordinator\.decide/);
+    t.is(await commitByHand(), "committed");
+    t.like(await transfer(), { status: "committed" });
+  });
+
+test("other acceptors do not decide an earlier transaction, and ignore a node with the old list", async (t) => {
+  const { world, east, warnings, changed, transfer, restart, commitHalf, commitByHand } = await bank({
+    ...paxos,
+    acceptors: ["n1"],
+  });
+  await commitHalf();
+  changed.acceptors = ["n2", "n3"];
+  for (const id of ["n2", "n3", "n3"]) await restart(id);
+  t.is(east.outcome, undefined);
+  t.regex(warnings.join(), /node n3 has had other acceptors/);
+  t.is(await commitByHand(), "committed");
+  changed.acceptors = ["n1"];
+  await restart("n1");
+  t.regex((await transfer()).error.message, /has other acceptors than the coordinator/);
+  changed.acceptors = ["n3", "n2"];
+  await restart("n1");
+  t.like(await transfer(), { status: "committed" });
+  t.deepEqual(world.failures, []);
 });
 
 test("a fresh cluster commits with one acceptor down, even if another is much younger than the transaction", async (t) => {

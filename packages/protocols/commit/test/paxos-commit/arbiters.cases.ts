@@ -12,7 +12,10 @@ const participants = [
   { node: "b", name: "store" },
   { node: "c", name: "store" },
 ];
-const vote = (readOnly = false): Kind => ({ $case: "vote", value: { participants, readOnly } });
+const vote = (readOnly = false): Kind => ({
+  $case: "vote",
+  value: { participants, readOnly, members: acceptors },
+});
 const attempted: Kind = { $case: "attempted", value: 1 };
 
 test("Paxos Commit: the coordinator commits once two of three acceptors have accepted the votes", (t) => {
@@ -66,7 +69,7 @@ test("after a crash, a participant asks the acceptors for the outcome instead of
   const b = node("b", { termination: "paxos", acceptors, recovered: false });
   b.drain();
   b.participants.recovered("store", [{ transaction: id(1), participants: [] }], 1);
-  t.deepEqual(sent(b.drain()), [{ to: "x", kind: { $case: "settle", value: true } }]);
+  t.deepEqual(sent(b.drain()), [{ to: "x", kind: { $case: "settle", value: { members: acceptors } } }]);
   b.advance(200);
   t.false(sent(b.drain()).some(({ kind }) => kind.$case === "vote"));
 });
@@ -125,23 +128,23 @@ test("a node asks the members of a replicated log in turn, starting with itself"
   t.deepEqual(asked.slice(0, 4), ["y", "z", "x", "y"]);
 });
 
-test("Paxos Commit: a coordinator that was paused beyond its time counts no acceptor with a new folder", (t) => {
-  const commitsAt = (now) => {
+test("Paxos Commit: a coordinator counts no acceptor with a new folder", (t) => {
+  const commitsWith = (unsure) => {
     const a = node("a", { termination: "paxos", acceptors });
     const transaction = a.coordinator.begin("", 1_000, 0);
     for (const site of participants) a.coordinator.enlist(transaction, site);
     a.coordinator.commit(transaction, 0, 5_000);
-    a.receive("x", message(transaction, attempted), now);
-    a.receive("y", { ...message(transaction, attempted), unsure: true }, now);
+    a.receive("x", message(transaction, attempted), 1);
+    a.receive("y", { ...message(transaction, attempted), unsure }, 1);
     return sent(a.drain()).some(({ kind }) => kind.$case === "decision");
   };
-  t.deepEqual([4_999, 5_000].map(commitsAt), [true, false]);
+  t.deepEqual([false, true].map(commitsWith), [true, false]);
 });
 
 /** The first leader numbers of an acceptor that is outbid again and again. */
 function numbersOf(name: string, list: string): number[] {
   const core = node(name, { termination: "paxos", acceptors: [...list] });
-  core.receive("b", message(id(1), { $case: "settle", value: true }), 0);
+  core.receive("b", message(id(1), { $case: "settle", value: { members: [...list] } }), 0);
   return Array.from({ length: 4 }, () => {
     const { number } = sent(core.drain()).findLast(({ kind }) => kind.$case === "elect").kind.value;
     const value = { elected: number + 1, attempt: 0, commit: false };

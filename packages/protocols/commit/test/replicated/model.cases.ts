@@ -214,11 +214,11 @@ test("the log is told which decisions it can discard until it answers", (t) => {
   const options = { node: "a", voters: ["x", "y"], resendIntervalMs: 100, learned: () => {} };
   const decisions = new ReplicatedDecisions(options, ({ message }) => sent.push(message.kind.value.ended));
   decisions.ended("1");
-  decisions.ask("2", true, 0);
+  decisions.ask("2", true, 0, []);
   decisions.ended("3");
   for (let now = 0; sent.length < 3; now += 10) decisions.advance(now);
   decisions.receive("x", { transaction: "2", kind: { $case: "outcome", value: true } }, 1_000);
-  decisions.ask("4", true, 1_000);
+  decisions.ask("4", true, 1_000, []);
   t.deepEqual(sent, [["1"], ["1", "3"], ["1", "3"], []]);
 });
 

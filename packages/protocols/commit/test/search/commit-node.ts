@@ -1,7 +1,8 @@
 import { demand } from "@coterie/test-support/search/search";
 import { SearchedNode } from "@coterie/test-support/search/searched-node";
+import { mayBeForgotten } from "../../src/core/recent-commits.ts";
 import { transactionId } from "../../src/core/transaction-id.ts";
-import { newCore } from "../support/core.ts";
+import { hearAcceptors, newCore } from "../support/core.ts";
 import { Log } from "../support/core-network.ts";
 
 const operations = 2;
@@ -40,9 +41,6 @@ export class CommitNode extends SearchedNode {
   discards = 0;
   /** Whether the participant has told the coordinator that no other nodes decide. */
   allowsPresumption = false;
-  /** Paxos Commit: whether the caller's time is up, and whether the coordinator has then turned to the acceptors. */
-  hasGivenUp = false;
-  isLate = false;
 
   constructor(id, setup) {
     super(id);
@@ -54,19 +52,25 @@ export class CommitNode extends SearchedNode {
 
   open(more = {}) {
     const { log, starts, setup } = this;
-    const { termination, acceptors, voters = "" } = setup;
+    const { termination, voters = "" } = setup;
     this.done = 0;
-    const list = termination === "paxos" ? [...acceptors] : [];
+    const list =
+      termination === "paxos" ? [...(log.acceptorsChangedAt > 0 ? setup.newAcceptors : setup.acceptors)] : [];
     if (setup.listsItselfFirst) list.sort((a, b) => Number(b === this.id) - Number(a === this.id));
     const options = {
       ...{ termination, acceptors: list, voters: [...voters] },
       ...{ promises: [...log.promises.values()], heuristics: [...log.heuristics.values()] },
       shared: new Set(this.recoversAgain ? ["store"] : []),
       ...{ log: log.name, createdAt: log.createdAt, hasCommitted: (id) => log.hasCommitted(id) },
+      sharedData: new Set(setup.shared ? ["store"] : []),
+      acceptorsChangedAt: log.acceptorsChangedAt,
+      mayBeForgotten: (id, asker) => mayBeForgotten(log.recent, id, asker),
       ...{ incarnation: starts, firstSerial: starts * 1_000, horizon: log.horizon, membershipsMax },
       ...{ undelivered: [...log.commits.values()], memberships: [...log.memberships.values()] },
     };
-    return newCore(this.id, { ...options, ...more }, this.now);
+    const core = newCore(this.id, { ...options, ...more }, this.now);
+    if (this.id === "a" && starts === 1 && !setup.asksAcceptors) hearAcceptors(core, list);
+    return core;
   }
 
   restart() {
@@ -80,7 +84,6 @@ export class CommitNode extends SearchedNode {
   timeout() {
     this.hasFailed = true;
     super.timeout();
-    this.isLate = this.hasGivenUp;
   }
 
   store(records) {
@@ -265,7 +268,6 @@ export class CommitNode extends SearchedNode {
 
   giveUp() {
     this.hasFailed = true;
-    this.hasGivenUp = this.setup.termination === "paxos";
     this.reach("caller gives up during the vote", this.core.coordinator.isVoting(this.transaction));
     const ending = this.core.coordinator.giveUp(this.transaction, "timeout");
     if (ending !== undefined) this.tell(ending);
@@ -273,12 +275,11 @@ export class CommitNode extends SearchedNode {
 
   view() {
     const { id, state, votes, outcomes, hasFailed, hasAborted, starts, log, pending } = this;
-    const { elected, attempted, accepted, isLate, allowsPresumption } = this;
+    const { elected, attempted, accepted, allowsPresumption } = this;
     const disk = { commits: log.commits.size, membership: log.memberships.get(this.transaction) };
     return {
       ...{ id, state, votes, outcomes, hasFailed, hasAborted, starts, disk, elected, attempted, accepted },
       ...{
-        isLate,
         allowsPresumption,
         hasDiscarded: this.discards > 0,
         open: this.core.coordinator.size,

@@ -45,7 +45,12 @@ export function commitScope({
 
 /** What the participants have done, and what the caller was told. */
 const decisionsOf = (views) =>
-  views.flatMap(({ state, hasAborted, outcomes }) => [state, hasAborted && "aborted", ...outcomes]);
+  views.flatMap(({ state, hasAborted, hasLostCommit, outcomes }) => [
+    state,
+    hasAborted && "aborted",
+    hasLostCommit && "committed",
+    ...outcomes,
+  ]);
 
 const allAgree = (views, sites) =>
   views.every(({ id, votes }) => !sites.includes(id) || (votes.length === 1 && votes[0] !== "no"));
@@ -53,6 +58,12 @@ const allAgree = (views, sites) =>
 function checkDecisions(views, sites, when = "") {
   const [commits, aborts] = ["committed", "aborted"].map((one) => decisionsOf(views).includes(one));
   demand(!(commits && aborts), `AC1: one node commits and another aborts${when}`);
+  demand(
+    !views[0].hasToldOfGap ||
+      views.some((view) => view.hasLostCommit) ||
+      views.every(({ state }) => state !== "prepared"),
+    `the coordinator has forgotten a commit that a participant has never applied${when}`,
+  );
   demand(!commits || allAgree(views, sites), `AC3: the transaction commits without all votes${when}`);
   demand(
     !aborts || views.some(({ hasFailed }) => hasFailed),
@@ -122,7 +133,9 @@ function checkTermination(
         ({ isReplaced, hasDiscarded, disk }) =>
           isReplaced || (hasQuorums && hasDiscarded && !hasWholeDecision(disk)),
       );
-    const mayBlock = () => lacksRecords() || (!deciders && ids !== nodes);
+    const hasForgottenCommit = () =>
+      views()[0].hasForgotten && views().some(({ hasLostCommit }) => hasLostCommit);
+    const mayBlock = () => lacksRecords() || hasForgottenCommit() || (!deciders && ids !== nodes);
     for (const id of ids) scene.finishJobs(id);
     for (const id of ids) if (scene.can(id, "reachPrimary")) scene.act(id, "reachPrimary");
     if (ids.includes("a") && scene.can("a", "giveUp")) scene.act("a", "giveUp");

@@ -1,4 +1,5 @@
 import { demand } from "@coterie/test-support/search/search";
+import { forgetCommits } from "../../src/core/recent-commits.ts";
 import { RemoteWork } from "../../src/node/remote-work.ts";
 import { Log } from "../support/core-network.ts";
 import { CommitNode, leaseMs } from "./commit-node.ts";
@@ -10,20 +11,36 @@ export class ForgetfulNode extends CommitNode {
    * carries out decisions, a `standby` rejects them, and a `wrong` one accepts them without any effect.
    */
   server = "primary";
+  backup = undefined;
+  /** History: whether the log has forgotten a commit, and whether a failover has brought one back. */
+  hasForgotten = false;
+  hasLostCommit = false;
+  hasToldOfGap = false;
 
   actions() {
     const { sites, servers = [] } = this.setup;
     const own = ["replace", ...servers.map((server) => `failOver ${server}`)];
     if (this.votes.length > 0 || this.starts > 1) own.push("lateWork");
     if (!sites.includes(this.id) && this.state === undefined) own.push("adopt");
-    if (this.log.latest.size > 0 && this.log.commits.size === 0) own.push("evictLatest", "evictAll");
+    own.push(this.backup === undefined ? "backUp" : "restore");
+    if (this.setup.newAcceptors && this.log.acceptorsChangedAt === 0) own.push("changeAcceptors");
+    if (this.state === "committed" && this.recoversAgain) own.push("loseCommit");
+    if (this.log.recent.size > 0 && this.log.commits.size === 0) own.push("evictLatest", "evictAll");
     const free = this.server === "primary" ? [] : [{ name: "reachPrimary" }];
     return [...super.actions(), ...free, ...own.map((name) => ({ name, kind: name.split(" ")[0] }))];
   }
 
   perform(effect) {
-    if (effect.type === "unanswerable") this.reach("operator is told");
-    else super.perform(effect);
+    if (effect.type === "unanswerable") {
+      this.hasToldOfGap ||= effect.cause === "forgotten";
+      this.reach("operator is told");
+      this.reach(`operator is told: ${effect.cause}`);
+    } else super.perform(effect);
+  }
+
+  tell(ending) {
+    this.reach("acceptor is younger than the transaction", /older than/.test(ending.error?.message));
+    super.tell(ending);
   }
 
   complete(effect) {
@@ -60,7 +77,8 @@ export class ForgetfulNode extends CommitNode {
   /** Later commits displace this one from the log's lists. */
   evictLatest() {
     this.reach("log discards the commit");
-    this.log.latest.clear();
+    this.hasForgotten = true;
+    forgetCommits(this.log.recent, 0);
   }
 
   evictAll() {
@@ -68,11 +86,44 @@ export class ForgetfulNode extends CommitNode {
     this.log.unverified.clear();
   }
 
-  /** Starts with an empty folder. Paxos Commit tolerates that only from ten seconds after the transaction's start. */
+  /** A failover to a lagging replica, which has the transaction only as prepared. */
+  loseCommit() {
+    this.reach("failover brings a commit back");
+    this.hasLostCommit = true;
+    this.state = "prepared";
+    this.reachPrimary();
+  }
+
+  /** Starts with an empty folder. */
   replace() {
     this.reach("folder with an attempt is lost", this.view().disk.membership?.standing.attempt > 0);
-    const createdAt = this.setup.termination === "paxos" ? 11_001 : 1_001;
-    this.log = Object.assign(new Log(), { name: `log${this.starts}`, createdAt });
+    this.startWith({});
+  }
+
+  backUp() {
+    this.backup = structuredClone({ ...this.log });
+  }
+
+  /** Does to the copy what `CoordinatorLog` does. */
+  restore() {
+    const { memberships, ...rest } = structuredClone(this.backup);
+    this.reach("copy lacks a commit", rest.recent.size < this.log.recent.size);
+    const attemptIn = (map) => map.get(this.transaction)?.standing.attempt ?? 0;
+    this.reach("copy lacks an attempt", attemptIn(memberships) < attemptIn(this.log.memberships));
+    for (const [id, one] of memberships) if (!one.decided) memberships.set(id, { ...one, unsure: true });
+    this.startWith({ ...rest, memberships });
+  }
+
+  startWith(records) {
+    const { acceptorsChangedAt } = this.log;
+    const identity = { name: `log${this.starts}`, createdAt: 1_000 * (this.starts + 1), acceptorsChangedAt };
+    this.log = Object.assign(new Log(), records, identity);
+    this.restart();
+  }
+
+  changeAcceptors() {
+    this.reach("acceptors change while a participant is in doubt", this.state === "prepared");
+    this.log.acceptorsChangedAt = 1_001;
     this.restart();
   }
 
@@ -87,8 +138,10 @@ export class ForgetfulNode extends CommitNode {
   }
 
   view() {
-    const { createdAt, latest, unverified } = this.log;
-    const remembered = [latest.size, unverified.size];
-    return { ...super.view(), server: this.server, isReplaced: createdAt > 0, remembered };
+    const { createdAt, acceptorsChangedAt, recent, unverified } = this.log;
+    const { server, hasForgotten, hasLostCommit, hasToldOfGap } = this;
+    const isReplaced = createdAt > 0 || acceptorsChangedAt > 0;
+    const remembered = [recent.size, unverified.size];
+    return { ...super.view(), server, isReplaced, hasForgotten, hasLostCommit, hasToldOfGap, remembered };
   }
 }

@@ -5,6 +5,13 @@ import { ForgetfulNode } from "./forgetful-node.ts";
 const twoPhase = { termination: "coordinator" };
 const lostAttempt = "folder with an attempt is lost";
 
+/** Paxos Commit: the coordinator has decided with `b`, and `c` knows nothing of that. */
+function decideWithoutC(scene) {
+  scene.settle("abc", /prepare/);
+  scene.network = scene.network.filter(({ to }) => to !== "c");
+  scene.settle("abc", /vote|attempted/);
+}
+
 export const missingRecordScopes = [
   {
     name: "2pc-failover",
@@ -75,12 +82,7 @@ export const missingRecordScopes = [
   {
     name: "paxos-commit-replaced",
     termination: "paxos",
-    // The coordinator no longer waits for the first votes: it has decided with `b`, and `c` knows nothing of that.
-    prepare(scene) {
-      scene.settle("abc", /prepare/);
-      scene.network = scene.network.filter(({ to }) => to !== "c");
-      scene.settle("abc", /vote|attempted/);
-    },
+    prepare: decideWithoutC,
     budgets: { "replace ab": 1, "suspect c": 1 },
     lost: /wait|done|ask|vote|yes/,
     situations: [lostAttempt, "commit after a crash"],
@@ -118,5 +120,84 @@ export const missingRecordScopes = [
     },
     budgets: { "replace b": 1 },
     situations: [lostAttempt, "new leader attempts to commit"],
+  },
+  {
+    name: "2pc-restored",
+    ...twoPhase,
+    budgets: { "backUp a": 1, "restore a": 1, "suspect b": 1 },
+    lost: /wait|ask/,
+    situations: ["copy lacks a commit", "operator is told: lost-log", "coordinator recovers its decision"],
+  },
+  {
+    name: "2pc-forgotten-commit",
+    ...twoPhase,
+    setup: { recoversAgain: "b" },
+    prepare(scene) {
+      scene.settle("abc");
+      // The coordinator writes that the transaction has ended.
+      while (scene.can("a", "timeout")) scene.act("a", "timeout");
+      scene.settle("abc");
+    },
+    budgets: { "loseCommit b": 1, evictAll: 1, "crash a": 1, "stall a": 1 },
+    situations: ["failover brings a commit back", "operator is told: forgotten"],
+  },
+  {
+    name: "3pc-restored-member",
+    termination: "quorum",
+    // The copy of `b` knows the quorum, but no attempt. `a` has decided with `b`, and `c` knows nothing of that.
+    prepare(scene) {
+      scene.settle("abc", /prepare/);
+      scene.act("b", "backUp");
+      scene.settle("abc", /yes/);
+      scene.settle("ab", /attempt/);
+      scene.loseMessages(/decision/);
+    },
+    budgets: { "restore b": 1, "suspect c": 1 },
+    lost: /wait|done|ask|outcome|yes/,
+    situations: ["copy lacks an attempt", "commit after a crash"],
+  },
+  {
+    name: "paxos-commit-lost-majority",
+    termination: "paxos",
+    prepare: decideWithoutC,
+    budgets: { "replace a": 1, "replace b": 1, "suspect c": 1 },
+    lost: /wait|done|ask|vote|yes|decision|outcome/,
+    situations: [lostAttempt],
+  },
+  {
+    name: "paxos-commit-lost-acceptor",
+    termination: "paxos",
+    setup: { acceptors: "b" },
+    prepare: (scene) => scene.settle("abc", /prepare|vote|attempted/),
+    budgets: { "replace b": 1, "suspect bc": 2 },
+    lost: /wait|done|ask|vote|yes|decision|outcome/,
+    situations: [lostAttempt, "operator is told: unknown"],
+  },
+  {
+    name: "paxos-commit-other-acceptors",
+    termination: "paxos",
+    setup: { acceptors: "a", newAcceptors: "abc" },
+    prepare: (scene) => scene.settle("abc", /prepare|vote|attempted/),
+    budgets: { changeAcceptors: 3, "suspect b": 1 },
+    lost: /wait|done|ask|vote|yes/,
+    situations: ["acceptors change while a participant is in doubt", "operator is told: other-acceptors"],
+  },
+  {
+    name: "paxos-commit-mixed-lists",
+    termination: "paxos",
+    sites: "b",
+    setup: { acceptors: "ab", newAcceptors: "b", asksAcceptors: true },
+    budgets: { "changeAcceptors b": 1, "stall b": 1 },
+    lost: /wait|outcome/,
+    situations: ["acceptors change while a participant is in doubt", "caller sees the commit"],
+  },
+  {
+    name: "paxos-commit-first-start",
+    termination: "paxos",
+    sites: "b",
+    setup: { acceptors: "c", asksAcceptors: true },
+    budgets: { "replace c": 1, giveUp: 1 },
+    lost: /wait|done|outcome/,
+    situations: ["caller sees the commit", "acceptor is younger than the transaction"],
   },
 ].map((scope) => commitScope({ Node: ForgetfulNode, ...scope }));

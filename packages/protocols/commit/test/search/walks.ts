@@ -8,7 +8,8 @@ const faults = {
   ...{ fail: 4, crashInCall: 3, undoRollback: 2, work: 2 },
 };
 const operatorInputs = { force: 1, close: 1, oversleep: 4, "conclude a": 3 };
-const missingRecords = { failOver: 3, lateWork: 2, replace: 1, evictLatest: 1 };
+const missingRecords = { failOver: 3, lateWork: 2, replace: 2, evictLatest: 1, loseCommit: 1 };
+const copies = { backUp: 3, restore: 2 };
 const otherVotes = ["intend read-only", "intend no", "fail after"];
 /** The messages of a transaction without faults. Most early faults only cause an abort, so most walks begin after some. */
 const phases = ["prepare", "yes|no|readOnly", "vote|attempt|decide"];
@@ -22,6 +23,8 @@ function draw(draws) {
   const setup = {
     ...(termination === "paxos" && { acceptors: draws.nodes(nodes, draws.pick([1, 3, 3, 3])) }),
     ...(termination === "paxos" && { listsItselfFirst: sites.length % 2 === 0 }),
+    ...(termination === "paxos" && !isOperated && draws.some({ asksAcceptors: true })),
+    ...(termination === "paxos" && draws.chance(0.25) && { newAcceptors: draws.nodes(nodes, 1) }),
     ...(termination === "replicated" && { voters: draws.pick(nodes) }),
     ...(termination === "coordinator" && isOperated && draws.some({ superior: "superior" })),
     ...(draws.chance(0.15) && { shared: draws.pick(sites) }),
@@ -31,10 +34,18 @@ function draw(draws) {
     ...{ undoesRollbacks: true, servers: ["lagging", "standby"] },
   };
   const drawn = draws.some({ ...faults, ...(isOperated ? operatorInputs : missingRecords) });
-  const budgets = { timeout: 40, ...(draws.chance(0.75) && { stall: 200 }), ...drawn };
+  // A list that is no other list is no change.
+  const sorted = (list = "") => [...list].sort().join();
+  if (sorted(setup.newAcceptors) === sorted(setup.acceptors)) delete setup.newAcceptors;
+  const budgets = {
+    ...{ timeout: 40, changeAcceptors: 5 },
+    ...(draws.chance(0.75) && { stall: 200 }),
+    ...(draws.chance(0.3) && copies),
+    ...drawn,
+  };
   const script = {
     votes: [...sites].flatMap((id) => (draws.chance(0.12) ? [[id, draws.pick(otherVotes)]] : [])),
-    delivered: phases.slice(0, draws.pick([0, 1, 2, 3])).join("|"),
+    delivered: ["askSince|decidesSince", ...phases].slice(0, draws.pick([0, 2, 3, 4])).join("|"),
     thenCoordinator: draws.pick([...Array(3), drawn.crash && "restart", drawn.giveUp && "giveUp"]),
   };
   return commitScope({
@@ -54,13 +65,8 @@ function draw(draws) {
       scene.settle(nodes, new RegExp(`kind: (${script.delivered}) `));
       if (scene.can("a", script.thenCoordinator)) scene.act("a", script.thenCoordinator);
     },
-    allows({ to, name }, [coordinator]) {
-      if (name.startsWith("failOver"))
-        return setup.shared === to || setup.recoversAgain?.includes(to) === true;
-      if (!name.startsWith("replace") || !setup.acceptors?.includes(to)) return true;
-      // Only a minority of the acceptors may lose their folders, and only after the transaction's timeout.
-      return setup.acceptors.length >= 3 && (to === "a" || coordinator.starts > 1 || coordinator.isLate);
-    },
+    allows: ({ to, name }) =>
+      !name.startsWith("failOver") || setup.shared === to || setup.recoversAgain?.includes(to) === true,
   });
 }
 
@@ -86,6 +92,10 @@ export const walks = [
       "crash undoes a rollback",
       "decision is discarded while a participant is in doubt",
       "folder with an attempt is lost",
+      "copy lacks a commit",
+      "copy lacks an attempt",
+      "acceptors change while a participant is in doubt",
+      "failover brings a commit back",
       "lagging server gets the commit",
       "log discards the commit",
       "operator's decision does damage",

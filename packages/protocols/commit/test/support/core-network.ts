@@ -1,5 +1,6 @@
 import { seededRandom } from "@coterie/host";
 import { TimedCores } from "@coterie/test-support/timed-cores";
+import { hasCommit, noCommits, rememberCommit } from "../../src/core/recent-commits.ts";
 import { decisionMachine } from "../../src/core/replicated/decision-machine.ts";
 import { startOf } from "../../src/core/transaction-id.ts";
 import { newCore } from "./core.ts";
@@ -8,7 +9,8 @@ import { newCore } from "./core.ts";
 export class Log {
   name = "log";
   createdAt = 0;
-  latest = new Set();
+  acceptorsChangedAt = 0;
+  recent = noCommits();
   unverified = new Set();
   commits = new Map();
   promises = new Map();
@@ -17,11 +19,11 @@ export class Log {
   horizon = 0;
 
   hasCommitted(id) {
-    return this.latest.has(id) || this.unverified.has(id);
+    return hasCommit(this.recent, id) || this.unverified.has(id);
   }
 
   write({ kind: { $case, value } }) {
-    if ($case === "commit") this.latest.add(value.transaction);
+    if ($case === "commit") rememberCommit(this.recent, value.transaction, value.participants);
     if ($case === "unverified") for (const id of value.transactions) this.unverified.add(id);
     if ($case === "commit") this.commits.set(value.transaction, value);
     else if ($case === "promised") this.promises.set(value.transaction, value);
@@ -157,9 +159,9 @@ export class CoreNetwork extends TimedCores {
     else if (type === "ended") this.endings.set(effect.ending.transaction, effect.ending);
     else if (type === "damage") this.damages.push({ id, transaction, commit: effect.commit });
     else if (type === "decide") {
-      const { commit, ended, asker } = effect;
+      const { commit, ended, participants, asker } = effect;
       const at = { index: ++this.#decided, time: this.now, term: 1 };
-      const holds = this.#decisions.apply({ transaction, commit, ended }, at);
+      const holds = this.#decisions.apply({ transaction, commit, ended, participants }, at);
       core.decisions.answered(asker, transaction, holds);
     } else throw new Error(`unexpected effect ${type}`);
   }

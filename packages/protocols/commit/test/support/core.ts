@@ -11,7 +11,10 @@ export function newCore(id: string, options: Partial<CommitCoreOptions>, now: nu
       node: id,
       log: "log",
       createdAt: 0,
+      acceptorsChangedAt: 0,
+      upgradedAt: 0,
       hasCommitted: () => false,
+      mayBeForgotten: () => false,
       firstSerial: 0,
       resendIntervalMs: 100,
       alone: new Set(["store"]),
@@ -20,6 +23,7 @@ export function newCore(id: string, options: Partial<CommitCoreOptions>, now: nu
       incarnation: 1,
       names: ["store"],
       shared: new Set(),
+      sharedData: new Set(),
       rememberedMax: 4,
       heuristics: [],
       observe: () => {},
@@ -35,12 +39,18 @@ export function newCore(id: string, options: Partial<CommitCoreOptions>, now: nu
   );
 }
 
+/** Lets a core know that the acceptors' logs are older than all transactions. */
+export function hearAcceptors(core: CommitCore, acceptors: Iterable<string>): void {
+  for (const from of acceptors) core.receive(from, message("", { $case: "decidesSince", value: 0 }), 0);
+}
+
 /** A core whose participant has recovered, without its first effects. */
 export function node(
   id: string,
   { recovered = true, ...options }: Partial<CommitCoreOptions> & { readonly recovered?: boolean } = {},
 ): CommitCore {
   const core = newCore(id, options);
+  hearAcceptors(core, options.acceptors ?? []);
   if (recovered) core.participants.recovered("store", [], 0);
   core.drain();
   return core;

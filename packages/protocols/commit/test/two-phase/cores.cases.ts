@@ -89,6 +89,9 @@ const messages = {
 for (const [name, options] of Object.entries(terminations)) {
   test(`${name} decides: without failures, no message is repeated`, (t) => {
     const net = open(options);
+    // Only a node's first transaction asks the acceptors for their age.
+    net.begin("a", ["b"]);
+    net.run(20_000);
     for (const [sites, expected] of Object.entries(messages[name])) {
       const before = net.sent;
       const transaction = net.begin("a", [...sites]);

@@ -7,7 +7,8 @@ const idOf = (log, serial = 1, startedAt = 1_000) => transactionId({ node: "a", 
 const site = (node) => ({ node, name: "store" });
 const show = (effects) =>
   sent(effects).map(
-    ({ to, kind: { $case, value } }) => `${to} ${$case} ${typeof value === "object" ? value.number : value}`,
+    ({ to, kind: { $case, value } }) =>
+      `${to} ${$case} ${typeof value === "object" ? (value.number ?? true) : value}`,
   );
 
 /** Node a, whose transaction has work at b and c and is committed, but not confirmed. */
@@ -147,7 +148,7 @@ const standing = (elected, attempt = 0, commit = false) => ({
 function electing() {
   const core = node("b", { termination: "paxos", acceptors: members });
   const id = idOf("log.acceptors");
-  core.receive("z", message(id, { $case: "settle", value: true }), 0);
+  core.receive("z", message(id, { $case: "settle", value: { members } }), 0);
   return { core, id, asked: show(core.drain()) };
 }
 
@@ -168,7 +169,7 @@ test("a new leader continues the latest attempt, or aborts if there was none", (
     t.is(attempts[0].message.kind.value.commit, commit);
     for (const from of ["a", "c"]) core.receive(from, message(id, { $case: "attempted", value: 3 }), 2);
     t.deepEqual(show(core.drain()), [`a outcome ${commit}`, `c outcome ${commit}`, `z outcome ${commit}`]);
-    core.receive("y", message(id, { $case: "settle", value: true }), 3);
+    core.receive("y", message(id, { $case: "settle", value: { members } }), 3);
     t.deepEqual(show(core.drain()), [`y outcome ${commit}`]);
   }
 });
@@ -287,7 +288,7 @@ test("a coordinator takes no operation after the work, and does not answer for a
 test("a participant that has discarded a quorum's record is unsure of it, also without a restart", (t) => {
   const sent = [];
   const arbiters = { membersOf: () => [], mayHaveDiscarded: () => true };
-  const age = { node: "b", log: "log", createdAt: 0, arbiters };
+  const age = { node: "b", log: "log", createdAt: 0, arbiters, sharedData: new Set() };
   const messages = new ParticipantMessages(age, ({ message }) => sent.push(message.unsure === true));
   for (const peers of [[], [{ node: "c", name: "store" }]])
     messages.vote({ name: "store", transaction: "a:log:rs:rs", phase: "forced", recovered: false, peers }, 0);

@@ -1,6 +1,13 @@
-import { deleteOldest } from "@coterie/node-kit";
 import { type StateMachine, stateMachine } from "@coterie/state-machine";
-import { startOf, type TransactionId } from "../transaction-id.ts";
+import { endUnlisted, type UnlistedCommits } from "../../legacy/unlisted-commits.ts";
+import {
+  hasCommit,
+  mayBeForgotten,
+  noCommits,
+  type RecentCommits,
+  rememberCommit,
+} from "../recent-commits.ts";
+import { type Site, startOf, type TransactionId } from "../transaction-id.ts";
 
 /** Decides a transaction, unless it is already decided. Field names are part of the log's stored format. */
 export interface DecisionCommand {
@@ -8,49 +15,71 @@ export interface DecisionCommand {
   readonly commit: boolean;
   /** Transactions whose decision all participants have carried out. */
   readonly ended: readonly TransactionId[];
+  /** With a commit, the participants that have prepared. With an abort, the one that asks. Missing in commands of 1.x. */
+  readonly participants?: readonly Site[];
+  /** The log may lack decisions of transactions that started before this time, because it continues from a copy. */
+  readonly lostUntil?: number;
 }
 
-/** The result of a command is the final decision: true for commit. */
-export type DecisionMachine = StateMachine<DecisionCommand, boolean, null, DecisionCounts>;
+/** The result of a command is the final decision: true for commit. It is null if the log may have lost or forgotten it. */
+export type DecisionMachine = StateMachine<DecisionCommand, boolean | null, null, DecisionCounts>;
 
 export interface DecisionCounts {
   readonly commits: number;
   readonly aborts: number;
 }
 
-interface State {
-  /** Committed, but some participants may not know it yet. */
-  readonly commits: Set<TransactionId>;
-  /** Committed at all participants. Kept to answer late requests. */
-  readonly followed: Set<TransactionId>;
+interface State extends UnlistedCommits {
   /** Aborted before the coordinator proposed to commit. */
   readonly aborts: Set<TransactionId>;
-  /** Transactions that started up to this time can no longer be committed, unless they are in `commits` or `followed`. */
+  /** Transactions that started up to this time can no longer be committed, unless the log has their commit. */
   horizon: number;
+  /** Created by the first command with `participants`, so that earlier commands replay to the same state. */
+  listed?: {
+    /** Committed, but some participants may not know it yet. */
+    readonly open: Set<TransactionId>;
+    readonly recent: RecentCommits;
+    lostUntil: number;
+  };
 }
-
-const followedMax = 16_384;
 
 /** Decisions of two-phase commit as a state machine for replicated logs. The first decision about a transaction is final. */
 export function decisionMachine(abortsMax: number = 100_000): DecisionMachine {
   return stateMachine({
     initial: (): State => ({ commits: new Set(), followed: new Set(), aborts: new Set(), horizon: 0 }),
-    apply(state, { transaction, commit, ended }: DecisionCommand): boolean {
-      const { commits, followed, aborts } = state;
-      for (const id of ended) if (commits.delete(id)) followed.add(id);
-      while (followed.size > followedMax) deleteOldest(followed);
-      if (commits.has(transaction) || followed.has(transaction)) return true;
-      if (aborts.has(transaction) || startOf(transaction) <= state.horizon) return false;
-      (commit ? commits : aborts).add(transaction);
+    apply(state, command: DecisionCommand): boolean | null {
+      const { transaction: id, commit, ended, participants, lostUntil = 0 } = command;
+      const { aborts } = state;
+      if (participants) state.listed ??= { open: new Set(), recent: noCommits(), lostUntil: 0 };
+      const listed = participants && state.listed;
+      endUnlisted(state, ended, listed === undefined);
+      if (listed) {
+        for (const each of ended) listed.open.delete(each);
+        listed.lostUntil = Math.max(listed.lostUntil, lostUntil);
+      }
+      if (isCommitted(state, id)) return true;
+      if (aborts.has(id)) return false;
+      if (listed && !commit) {
+        if (startOf(id) < listed.lostUntil) return null;
+        if (participants.some((asker) => mayBeForgotten(listed.recent, id, asker))) return null;
+      }
+      if (startOf(id) <= state.horizon) return false;
+      (commit ? (listed?.open ?? state.commits) : aborts).add(id);
+      if (listed && commit) rememberCommit(listed.recent, id, participants);
       if (aborts.size > abortsMax) discardOldAborts(state);
       return commit;
     },
     // A query may also be an id, and then counts only that id. The public type of the option `log` leaves this out.
-    query: ({ commits, followed, aborts }, id: null): DecisionCounts =>
+    query: (state, id: null): DecisionCounts =>
       typeof id === "string"
-        ? { commits: Number(commits.has(id) || followed.has(id)), aborts: Number(aborts.has(id)) }
-        : { commits: commits.size, aborts: aborts.size },
+        ? { commits: Number(isCommitted(state, id)), aborts: Number(state.aborts.has(id)) }
+        : { commits: state.commits.size + (state.listed?.open.size ?? 0), aborts: state.aborts.size },
   });
+}
+
+function isCommitted({ commits, followed, listed }: State, id: TransactionId): boolean {
+  if (commits.has(id) || followed.has(id)) return true;
+  return listed !== undefined && (listed.open.has(id) || hasCommit(listed.recent, id));
 }
 
 /** Discards the older half of the aborted transactions. `horizon` then keeps their coordinators from committing them. */

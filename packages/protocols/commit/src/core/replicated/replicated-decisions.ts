@@ -2,7 +2,7 @@ import type { NodeId } from "@coterie/host";
 import type { Message } from "../../gen/commit.ts";
 import { Alarm, Backoff, intervalOf, type Pace } from "../alarm.ts";
 import { type CommitEffect, sendTo } from "../effects.ts";
-import type { TransactionId } from "../transaction-id.ts";
+import type { Site, TransactionId } from "../transaction-id.ts";
 import { type Deployment, hasRun, registrationOf } from "./registrations.ts";
 
 export interface ReplicatedDecisionsOptions extends Pace {
@@ -14,6 +14,8 @@ export interface ReplicatedDecisionsOptions extends Pace {
 
 interface Question {
   commit: boolean;
+  /** For a commit, the participants that have prepared. Otherwise, the one that asks. */
+  participants: readonly Site[];
   /** Decisions that the log can discard. They are sent along with this question until the log has answered. */
   ended: readonly TransactionId[];
   /** Index of the log member to ask next. */
@@ -48,16 +50,23 @@ export class ReplicatedDecisions {
     if (this.#ended.length > endedMax) this.#ended.shift();
   }
 
-  ask(id: TransactionId, commit: boolean, now: number): void {
+  ask(id: TransactionId, commit: boolean, now: number, participants: readonly Site[]): void {
     let question = this.#questions.get(id);
     if (question === undefined) {
       const { node, voters } = this.#options;
       // If this node is a member of the log, it asks itself first, to save a message.
       const turn = Math.max(0, voters.indexOf(node));
-      question = { commit, ended: [], turn, backoff: new Backoff(intervalOf(this.#options), now) };
+      question = {
+        commit,
+        participants,
+        ended: [],
+        turn,
+        backoff: new Backoff(intervalOf(this.#options), now),
+      };
       this.#questions.set(id, question);
     } else if (question.commit || !commit) return;
     question.commit = commit;
+    question.participants = participants;
     this.#send(id, question);
   }
 
@@ -67,12 +76,13 @@ export class ReplicatedDecisions {
     if (to === undefined) return;
     question.ended = [...question.ended, ...this.#ended].slice(-endedMax);
     this.#ended = [];
-    const { commit, ended } = question;
+    const { commit, ended, participants } = question;
     // The voter checks this, because the log may be replaced while the question is repeated.
     const proof = !commit &&
       deployment &&
       hasRun(id) && { registration: registrationOf(deployment.name, id) };
-    this.#emit(sendTo(to, id, { $case: "decide", value: { commit, ended: [...ended], ...proof } }));
+    const value = { commit, ended: [...ended], participants: [...participants], ...proof };
+    this.#emit(sendTo(to, id, { $case: "decide", value }));
     this.#alarm.by(question.backoff.at);
   }
 
@@ -91,9 +101,10 @@ export class ReplicatedDecisions {
       this.#emit({ type: "look-up", transaction, asker: from });
   }
 
-  /** Sends the log's decision to the node that asked. */
-  answered(asker: NodeId, transaction: TransactionId, commit: boolean): void {
-    this.#emit(sendTo(asker, transaction, { $case: "outcome", value: commit }));
+  /** Sends the log's decision to the node that asked. Null: the log cannot know it. */
+  answered(asker: NodeId, transaction: TransactionId, commit: boolean | null): void {
+    if (commit === null) this.#emit(sendTo(asker, transaction, { $case: "unknown", value: true }));
+    else this.#emit(sendTo(asker, transaction, { $case: "outcome", value: commit }));
   }
 
   lookedUp(asker: NodeId, registration: TransactionId, isRegistered: boolean): void {

@@ -47,6 +47,11 @@ export function acceptorsDecide({ id }: OpenTransaction): boolean {
   return arbiterOf(id) === "acceptors";
 }
 
+/** Until a participant is asked for its vote, the coordinator may abort alone in every protocol. */
+export function hasAskedForVotes({ branches }: OpenTransaction): boolean {
+  return [...branches.values()].some(({ state }) => state !== "working");
+}
+
 export function awaitsFirstVotes({ branches }: OpenTransaction): boolean {
   return [...branches.values()].some(({ votesFirst }) => votesFirst);
 }

@@ -3,7 +3,15 @@ import type { Vote } from "../../gen/commit.ts";
 import { type Arbiters, quorumOf } from "../arbiters.ts";
 import { type CommitEffect, type Flags, type MessageKind, sendTo } from "../effects.ts";
 import { type LogAge, predatesLog } from "../log-age.ts";
-import { arbiterOf, originOf, type Site, siteKey, type TransactionId } from "../transaction-id.ts";
+import { anyNode } from "../recent-commits.ts";
+import {
+  arbiterOf,
+  originOf,
+  ownerNameOf,
+  type Site,
+  siteKey,
+  type TransactionId,
+} from "../transaction-id.ts";
 import type { Branch } from "./branches.ts";
 
 /** Messages of this node's participants to the coordinator, to the nodes that decide in its place, and to each other. */
@@ -11,15 +19,23 @@ export class ParticipantMessages {
   readonly #node: NodeId;
   readonly #age: LogAge;
   readonly #arbiters: Arbiters;
+  readonly #sharedData: ReadonlySet<string>;
   readonly #emit: (effect: CommitEffect) => void;
 
   constructor(
-    { node, log, createdAt, arbiters }: LogAge & { readonly arbiters: Arbiters },
+    {
+      node,
+      log,
+      createdAt,
+      arbiters,
+      sharedData,
+    }: LogAge & { readonly arbiters: Arbiters; readonly sharedData: ReadonlySet<string> },
     emit: (effect: CommitEffect) => void,
   ) {
     this.#node = node;
     this.#age = { node, log, createdAt };
     this.#arbiters = arbiters;
+    this.#sharedData = sharedData;
     this.#emit = emit;
   }
 
@@ -28,13 +44,20 @@ export class ParticipantMessages {
     const members = this.#arbiters.membersOf(transaction);
     if (arbiterOf(transaction) !== "acceptors") {
       const unsure = this.#mayHaveLostQuorum(branch);
-      const flags = { unsure, recovered, forced: phase === "forced" };
+      const flags = { unsure, recovered, forced: phase === "forced", shared: this.#sharedData.has(name) };
       return this.sendToCoordinator(name, transaction, { $case: "yes", value: members.length === 0 }, flags);
     }
     // A recovered transaction does not count as a vote, and its participant may not know which other votes are needed.
     if (recovered) return this.#arbiters.terminate(transaction, members, now);
     const participants = [{ node: this.#node, name }, ...peers];
     this.#sendToAcceptors(name, transaction, { participants, readOnly: false });
+  }
+
+  /** Asks the deciding nodes, if there are any, to end the transaction. */
+  terminate({ name, transaction }: Branch, now: number): void {
+    const members = this.#arbiters.membersOf(transaction);
+    const asker = { node: this.#sharedData.has(name) ? anyNode : this.#node, name: ownerNameOf(name) };
+    if (members.length > 0) this.#arbiters.terminate(transaction, members, now, asker);
   }
 
   /** Whether this node may have had a record of the transaction's quorum, and has lost or discarded it. */

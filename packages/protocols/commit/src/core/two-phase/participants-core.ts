@@ -2,7 +2,7 @@ import type { NodeId } from "@coterie/host";
 import type { Heuristic, Message, Prepare, Refusal } from "../../gen/commit.ts";
 import { Alarm, Backoff, intervalOf, type Pace } from "../alarm.ts";
 import type { Arbiters } from "../arbiters.ts";
-import type { CommitEffect, Observe, Task } from "../effects.ts";
+import type { CommitEffect, DoubtCause, Observe, Task } from "../effects.ts";
 import type { LogAge } from "../log-age.ts";
 import { setLimited } from "../maps.ts";
 import {
@@ -23,6 +23,8 @@ export interface ParticipantsCoreOptions extends LogAge, Pace {
   readonly names: readonly string[];
   /** Participants whose `recover` may leave out a prepared transaction, and is therefore called repeatedly. */
   readonly shared: ReadonlySet<string>;
+  /** Those of them whose transactions may have prepared through another node. */
+  readonly sharedData: ReadonlySet<string>;
   /** Number of ended transactions to remember, so that late messages have no effect. */
   readonly rememberedMax: number;
   /** The nodes that decide in place of the coordinator. */
@@ -254,14 +256,22 @@ export class ParticipantsCore {
     }
   }
 
-  /** Called when the replicated log refuses to decide, because it does not know the transaction's run. */
-  undecidable(transaction: TransactionId): void {
+  /** Called instead of `receive` for a request to vote that names other acceptors than this node's. */
+  refuseAcceptors({ participant: name, transaction }: Message, now: number): void {
+    const branch = this.#branchOf(name, transaction);
+    if (branch?.phase === "working") this.#abandon(branch, now);
+    const reason = `Node ${this.#options.node} has other acceptors than the coordinator. Give all nodes the same list.`;
+    this.#messages.refuse(name, transaction, reason);
+  }
+
+  /** Called when the deciding nodes refuse to decide. */
+  undecidable(transaction: TransactionId, cause: DoubtCause): void {
     const { names, node } = this.#options;
     for (const name of names) {
       const branch = this.#branchOf(name, transaction);
       if (branch?.phase !== "prepared") continue;
-      if (isTakeover(name)) this.#end(branch, "read-only");
-      else this.#emit({ type: "unanswerable", transaction, site: { node, name }, isUnregistered: true });
+      if (isTakeover(name) && cause === "unregistered") this.#end(branch, "read-only");
+      else this.#emit({ type: "unanswerable", transaction, site: { node, name }, cause });
     }
   }
 
@@ -482,8 +492,7 @@ export class ParticipantsCore {
       if (arbiterOf(transaction) === "acceptors")
         this.#messages.sendToCoordinator(name, transaction, { $case: "yes", value: false });
       if (backoff.count < 2) return;
-      const members = this.#options.arbiters.membersOf(transaction);
-      if (members.length > 0) this.#options.arbiters.terminate(transaction, members, now);
+      this.#messages.terminate(branch, now);
       this.#messages.askPeers(branch);
     }
   }
