@@ -60,7 +60,7 @@ function presentColumns(connection: Connection, { name, width, key }: ChangesetT
 
 /**
  * A session tells equal keys apart, such as 1 and 1.0, or "a" and "A" with NOCASE. So it can list a row twice, or list the
- * deletion of a row that the transaction has inserted itself.
+ * deletion or update of a row that the transaction has inserted itself.
  */
 function withoutEchoes(
   connection: Connection,
@@ -76,11 +76,16 @@ function withoutEchoes(
       key.map((i) => columns[i]!),
     )}`,
   );
-  const written = new Set(
-    rows.flatMap(({ before, after }) => (before && after ? [idOf(keyOf(after, before))] : [])),
+  const inserted = new Map(
+    rows.flatMap((row) => (row.before ? [] : [[idOf(keyOf(row.after!)), row] as const])),
   );
-  return rows.filter(({ before, after }) => {
-    if (before) return after !== undefined || find.all(...keyOf(before).flatMap(bind)).length > 0;
-    return written.size < written.add(idOf(keyOf(after!))).size;
+  const changed = rows.filter(({ before, after }) => {
+    if (!before) return false;
+    const exists = find.all(...keyOf(before).flatMap(bind)).length > 0;
+    if (!after) return exists;
+    const id = idOf(keyOf(after, before));
+    if (exists) inserted.delete(id);
+    return exists || !inserted.has(id);
   });
+  return [...changed, ...inserted.values()];
 }

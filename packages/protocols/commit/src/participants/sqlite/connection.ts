@@ -42,6 +42,11 @@ export function folded(name: string): string {
   return name.replace(/[A-Z]+/g, (letters) => letters.toLowerCase());
 }
 
+/** Node.js 22 binds NULL for an empty array that has no memory. */
+export function bindable<Value>(value: Value): Value | Uint8Array {
+  return ArrayBuffer.isView(value) && value.byteLength === 0 ? new Uint8Array(1).subarray(1) : value;
+}
+
 /** Returns whether the error is SQLITE_READONLY or SQLITE_AUTH. */
 export function isForbidden(error: unknown): boolean {
   const { errcode = 0 } = error as { errcode?: number };

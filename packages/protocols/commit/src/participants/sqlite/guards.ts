@@ -12,7 +12,6 @@ export function addGuards(
   changes: Changes,
   links: readonly Link[],
 ): void {
-  dropGuards(connection);
   // Programs that retry while SQLite is locked look for the first three words.
   const refusal = `RAISE(ABORT, ${literal(`database is locked by the prepared transaction ${id}`)})`;
   const changed = new Map(changes.tables.map((table) => [folded(table.name), table]));
@@ -31,12 +30,13 @@ export function addGuards(
   }
 }
 
-/** Must run in the transaction that deletes the vote. */
-export function dropGuards(connection: Connection): void {
-  for (const [name] of connection.rows(
+/** Must run in the transaction that deletes the vote. Returns whether there were any. */
+export function dropGuards(connection: Connection): boolean {
+  const guards = connection.rows(
     "SELECT name FROM main.sqlite_schema WHERE type = 'trigger' AND name GLOB 'coterie guard *'",
-  ))
-    connection.exec(`DROP TRIGGER main.${quoted(name)}`);
+  );
+  for (const [name] of guards) connection.exec(`DROP TRIGGER main.${quoted(name)}`);
+  return guards.length > 0;
 }
 
 function guardedTables(

@@ -116,7 +116,13 @@ test("a transaction that changes more than the main database's rows commits only
     ["", "PRAGMA application_id = 2", /application_id/],
     ["CREATE TABLE x (n); ANALYZE; INSERT INTO x VALUES (1)", "ANALYZE", /ANALYZE/],
     ["CREATE TABLE x (rowid, _rowid_, oid)", "INSERT INTO x VALUES (1, 2, 3)", /hide its rowid/],
-    ["CREATE VIRTUAL TABLE x USING fts5(word)", "INSERT INTO x VALUES ('apple')", /defensive: false/],
+    ["CREATE VIRTUAL TABLE x USING fts5(word)", "INSERT INTO x VALUES ('apple')", /virtual table x/],
+    [
+      `CREATE VIRTUAL TABLE words USING fts5(word); CREATE TABLE x (word);
+       CREATE TRIGGER indexes AFTER INSERT ON x BEGIN INSERT INTO words VALUES (NEW.word); END`,
+      "INSERT INTO x VALUES ('apple')",
+      /defensive: false/,
+    ],
     [
       "CREATE TABLE x (n UNIQUE); INSERT INTO x VALUES (1)",
       "REPLACE INTO x VALUES (1)",
@@ -149,9 +155,28 @@ test("a transaction whose changes cancel out stores no vote", async (t) => {
   t.deepEqual(rows("SELECT * FROM coterie_promises"), []);
 });
 
-test("changes that only pass while checks are off are not prepared", async (t) => {
-  const schema = "CREATE TABLE x (n CHECK (n > 0)); PRAGMA ignore_check_constraints = ON";
-  t.regex((await refusalOf(t, schema, "INSERT INTO x VALUES (0)")) ?? "", /cannot apply them again.*CHECK/);
+test("a commit does not repeat a check that has passed", async (t) => {
+  const { database, participant, query, rows } = await open(t, "");
+  let now = 1;
+  database.function("now", () => now);
+  database.exec("CREATE TABLE x (until CHECK (until > now()))");
+  await query(1, "INSERT INTO x VALUES (2)");
+  await participant.prepare(id(1), []);
+  now = 3;
+  await participant.commit(id(1));
+  t.deepEqual(rows("SELECT * FROM x"), [[2]]);
+  t.throws(() => rows("INSERT INTO x VALUES (2)"), { message: /CHECK/ });
+});
+
+test("a write to a database that was attached again is refused too", async (t) => {
+  const attach = "ATTACH ':memory:' AS archive; CREATE TABLE archive.x (n)";
+  const { database, participant, query } = await open(t, attach);
+  for (const serial of [1, 2]) {
+    await query(serial, "INSERT INTO x VALUES (1)");
+    await t.throwsAsync(participant.prepare(id(serial), []), { message: /attached/ });
+    await participant.abort(id(serial));
+    database.exec(`DETACH archive; ${attach}`);
+  }
 });
 
 test("the participant works with the options that change how rows are returned", async (t) => {

@@ -73,6 +73,7 @@ test("a vote of 1.1.0 locks the file only until some process has finished it, an
 test("a vote of version 1 is committed although its session has told equal keys apart", async (t) => {
   for (const [key, text, expected] of [
     ["REAL", "INSERT INTO x VALUES (2, 1); DELETE FROM x WHERE k = 2; INSERT INTO x VALUES (3, 1)", [3, "a"]],
+    ["REAL", "INSERT INTO x VALUES (2, 1); UPDATE x SET n = n + 1", [2, "a"]],
     ["TEXT COLLATE NOCASE", "INSERT INTO x VALUES ('b', 1); UPDATE x SET k = upper(k)", ["A", "B"]],
   ]) {
     const { admin, start, rows } = sharedFile(

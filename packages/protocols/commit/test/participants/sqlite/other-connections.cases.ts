@@ -10,7 +10,7 @@ async function prepared(t, schema: string | undefined, ...texts: string[]) {
   await participant.prepare(id(1), []);
   // The commit gets a new connection, as after a crash.
   const end = async (how = "commit") => (await file.start("a")).participant[how](id(1));
-  return { ...file, end };
+  return { ...file, participant, end };
 }
 
 test("until the decision, other connections cannot write a prepared transaction's tables", async (t) => {
@@ -54,9 +54,8 @@ test("deleting a vote unlocks its tables", async (t) => {
   const { participant, query } = await start("a");
   await participant.commit(id(1));
   await query(2);
-  await participant.prepare(id(2), []);
-  await participant.commit(id(2));
-  t.deepEqual(rows(), [6]);
+  await participant.commitAlone!(id(2));
+  t.deepEqual(rows("SELECT n FROM x UNION ALL SELECT name FROM sqlite_schema WHERE type = 'trigger'"), [6]);
 });
 
 const columns = "id TEXT PRIMARY KEY, n INTEGER UNIQUE, fax TEXT";
@@ -74,6 +73,13 @@ test("a migration that keeps the changed columns and rows does no harm", async (
     await end();
     t.deepEqual(rows("SELECT n FROM x ORDER BY id"), [2, 1], migration);
   }
+});
+
+test("a commit does not stumble over the participant's triggers for a rebuilt table", async (t) => {
+  const { admin, participant, rows } = await prepared(t, list, ...swap);
+  admin.exec(rebuild(columns).replace("fax TEXT)", "fax TEXT) WITHOUT ROWID"));
+  await participant.commit(id(1));
+  t.deepEqual(rows("SELECT n FROM x ORDER BY id"), [2, 1]);
 });
 
 test("a commit keeps the values that a rebuild has put into a new column", async (t) => {

@@ -1,27 +1,32 @@
 // Carries stored values through JavaScript unchanged. A string could not hold invalid text, and older Nodes cut it at a NUL.
+import { bindable } from "../connection.ts";
 
-/** An integer, a real number, NULL, or the hexadecimal bytes of a text after `t`, or of a blob after `b`. */
-export type Cell = bigint | number | string | null;
+/** An integer, a real number, a blob, NULL, or the bytes of a text in hexadecimal. */
+export type Cell = bigint | number | Uint8Array | null | string;
 
 /** The SQL that reads an expression as a cell. */
 export function cellOf(expression: string): string {
-  const bytes = `hex(${expression})`;
-  return `CASE typeof(${expression}) WHEN 'text' THEN 't' || ${bytes} WHEN 'blob' THEN 'b' || ${bytes} ELSE ${expression} END`;
+  return `iif(typeof(${expression}) = 'text', hex(${expression}), ${expression})`;
 }
 
 /** The SQL for the value of a cell. Its placeholders take the result of `bind`. */
-export const cellValue: string = "coalesce(?, CAST(unhex(?) AS TEXT), unhex(?))";
+export const cellValue: string = "coalesce(?, CAST(unhex(?) AS TEXT))";
 
 export function bind(cell: Cell): Cell[] {
-  if (typeof cell !== "string") return [cell, null, null];
-  return cell[0] === "t" ? [null, cell.slice(1), null] : [null, null, cell.slice(1)];
+  return typeof cell === "string" ? [null, cell] : [bindable(cell), null];
+}
+
+export function isSame(one: Cell | undefined, other: Cell | undefined): boolean {
+  return one instanceof Uint8Array && other instanceof Uint8Array
+    ? Buffer.compare(one, other) === 0
+    : Object.is(one, other);
 }
 
 export function areSame(one: readonly Cell[], other: readonly Cell[]): boolean {
-  return one.length === other.length && one.every((cell, i) => Object.is(cell, other[i]));
+  return one.length === other.length && one.every((cell, i) => isSame(cell, other[i]));
 }
 
 /** Returns a text that differs for different cells. */
 export function idOf(cells: readonly Cell[]): string {
-  return cells.map((cell) => (typeof cell === "bigint" ? `i${cell}` : cell)).join();
+  return cells.map((cell) => `${typeof cell} ${cell}`).join();
 }

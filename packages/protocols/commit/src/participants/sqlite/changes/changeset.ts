@@ -36,7 +36,7 @@ export function readChangeset(connection: Connection, changeset: Uint8Array): Ch
     if (type === types.integer) return take(8).readBigInt64BE();
     if (type === types.real) return take(8).readDoubleBE();
     const content = take(varint());
-    return type === types.text ? `t${hex(encoded(content, encoding))}` : `b${hex(content)}`;
+    return type === types.text ? encoded(content, encoding).toString("hex").toUpperCase() : content;
   };
   while (at < bytes.length) {
     const mark = bytes[at++];
@@ -57,10 +57,6 @@ export function readChangeset(connection: Connection, changeset: Uint8Array): Ch
     rows.push({ before, after });
   }
   return tables;
-}
-
-function hex(bytes: Buffer): string {
-  return bytes.toString("hex").toUpperCase();
 }
 
 /** A changeset has its texts in UTF-8, and a cell in the database's encoding. */

@@ -139,6 +139,12 @@ export class Recording implements Disposable {
     const table = tableOf(this.#connection, name)!;
     if (table.storedBy === "rowid" && !table.rowid)
       throw unsupported(`change ${name}, whose columns hide its rowid`);
+    // A virtual table can have no guards, so only one that is written through other tables is safe from other connections.
+    const owner = name.slice(0, name.lastIndexOf("_"));
+    const triggers =
+      "SELECT 1 FROM main.sqlite_schema WHERE type = 'trigger' AND instr(lower(sql), lower(?))";
+    if (table.isShadow && this.#connection.rows(triggers, owner).length === 0)
+      throw unsupported(`change the virtual table ${owner}, unless triggers keep it up to date`);
     return new TouchedRows(this.#connection, table);
   }
 

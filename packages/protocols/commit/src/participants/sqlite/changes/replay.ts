@@ -1,6 +1,6 @@
 // Writes recorded changes. They include the effects of triggers and foreign keys, so neither runs again.
 import { getOrCreate } from "../../../core/maps.ts";
-import { type Connection, folded, quoted, type SqliteStatement, valuesOf } from "../connection.ts";
+import { bindable, type Connection, folded, quoted, type SqliteStatement, valuesOf } from "../connection.ts";
 import { bind, type Cell, cellOf, cellValue } from "./cells.ts";
 import { type SequenceChange, withSequences } from "./sequences.ts";
 import { hasKey, rowOf, type Table, tableOf } from "./tables.ts";
@@ -18,6 +18,8 @@ export interface RowChange {
 
 export interface TableChanges {
   readonly name: string;
+  /** The statement that had created the table when the transaction ran. */
+  readonly definition?: string | undefined;
   readonly columns: readonly string[];
   /** The positions of the primary key's columns. */
   readonly key: readonly number[];
@@ -29,17 +31,18 @@ export interface Changes {
   readonly sequences: readonly SequenceChange[];
 }
 
-/** Like `Connection.inTransaction`, with the settings that `replay` needs. */
+/** Like `Connection.inTransaction`, without foreign keys. SQLite ignores that setting inside a transaction. */
 export function inReplayTransaction<Value>(connection: Connection, act: () => Value): Value {
-  // SQLite ignores the first inside a transaction. A restart would lose the second, and then fail a commit.
-  const settings = ["foreign_keys", "ignore_check_constraints"].filter((name) =>
-    connection.value(`PRAGMA ${name}`),
-  );
-  for (const name of settings) connection.exec(`PRAGMA ${name} = OFF`);
+  return withSetting(connection, "foreign_keys", false, () => connection.inTransaction("IMMEDIATE", act));
+}
+
+function withSetting<Value>(connection: Connection, name: string, isOn: boolean, act: () => Value): Value {
+  if (Boolean(connection.value(`PRAGMA ${name}`)) === isOn) return act();
+  connection.exec(`PRAGMA ${name} = ${isOn}`);
   try {
-    return connection.inTransaction("IMMEDIATE", act);
+    return act();
   } finally {
-    for (const name of settings) connection.exec(`PRAGMA ${name} = ON`);
+    connection.exec(`PRAGMA ${name} = ${!isOn}`);
   }
 }
 
@@ -49,16 +52,24 @@ export function replay(connection: Connection, { tables, sequences }: Changes): 
     for (const changes of tables) {
       const table = tableOf(connection, changes.name);
       if (table === undefined) throw new Error(`The table ${changes.name} was dropped or renamed.`);
-      withoutTriggers(connection, table, () => new TableWriter(connection, table, changes).write());
+      const isMigrated = table.definition !== changes.definition;
+      const write = (): void => new TableWriter(connection, table, changes).write();
+      // The transaction has passed the table's checks, and one that reads the clock could fail now.
+      withSetting(connection, "ignore_check_constraints", !isMigrated, () =>
+        withoutTriggers(connection, table, isMigrated, write),
+      );
     }
   });
 }
 
-/** Other connections never see a missing trigger, because this runs inside a transaction. */
-function withoutTriggers(connection: Connection, table: Table, act: () => void): void {
+/**
+ * Other connections never see a missing trigger, because this runs inside a transaction. The participant's own triggers do no
+ * harm, unless they were made for another definition.
+ */
+function withoutTriggers(connection: Connection, table: Table, isMigrated: boolean, act: () => void): void {
   const triggersOf = (home: string): string =>
     `SELECT '${home}' AS home, name, sql, rowid AS place FROM ${home}.sqlite_schema
-     WHERE type = 'trigger' AND tbl_name = ? COLLATE NOCASE AND name NOT GLOB 'coterie watch *'`;
+     WHERE type = 'trigger' AND tbl_name = ? COLLATE NOCASE ${isMigrated ? "" : "AND name NOT GLOB 'coterie watch *'"}`;
   const triggers = connection.rows(
     `${triggersOf("main")} UNION ALL ${triggersOf("temp")} ORDER BY home, place`,
     table.name,
@@ -128,7 +139,7 @@ class TableWriter {
   }
 
   #valuesOfWhere({ before, rowid }: RowChange): Cell[] {
-    const cells = given(before!);
+    const cells = given(before!).map(bindable);
     if (!this.#isKeyed(before!)) return [...cells, rowid ?? null, ...cells];
     return [...this.#changes.key.flatMap((i) => bind(before![i] as Cell)), ...cells];
   }

@@ -38,7 +38,9 @@ export class SchemaWatch {
   isCurrent(): boolean {
     const homes = this.homesNow();
     const versions = this.#versionsOf(homes);
-    if (versions === this.#versions) return true;
+    // DETACH disconnects the triggers until the schema is reloaded, and a database may since have been attached with the same name.
+    if (homes.length > 2) this.#connection.exec("PRAGMA writable_schema = RESET");
+    else if (versions === this.#versions) return true;
     if (homes.length !== this.#definitions?.size || !homes.every((home) => this.isUnchanged(home)))
       return false;
     this.#versions = versions;

@@ -6,6 +6,8 @@ export interface Table {
   readonly name: string;
   /** The table's name in SQL. */
   readonly sql: string;
+  /** The statement that creates it. */
+  readonly definition: string;
   /** The columns that a statement can write, which excludes generated ones. */
   readonly columns: readonly string[];
   /** The positions of the primary key's columns. */
@@ -39,6 +41,10 @@ export function tableOf(connection: Connection, name: string): Table | undefined
   return {
     name,
     sql: `main.${quoted(name)}`,
+    definition: connection.value(
+      "SELECT sql FROM main.sqlite_schema WHERE type = 'table' AND name = ? COLLATE NOCASE",
+      name,
+    ),
     columns: columns.map(([column]) => column),
     key,
     collations: new Map(indexed.map(([column, collation]) => [folded(column), collation])),

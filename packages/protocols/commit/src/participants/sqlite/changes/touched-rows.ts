@@ -1,6 +1,6 @@
 import { OptionError } from "@coterie/host";
 import { type Connection, quoted, valuesOf } from "../connection.ts";
-import { areSame, bind, type Cell, idOf } from "./cells.ts";
+import { areSame, bind, type Cell, idOf, isSame } from "./cells.ts";
 import type { RowChange, TableChanges } from "./replay.ts";
 import { hasKey, rowOf, type Table } from "./tables.ts";
 
@@ -42,7 +42,7 @@ export class TouchedRows {
 
   /** Must be called after the rollback. Throws `OptionError` if a removed row is unknown. */
   changes(): TableChanges {
-    const { name, columns, key } = this.table;
+    const { name, definition, columns, key } = this.table;
     const before = this.#read();
     if (this.#untouched !== undefined && this.#untouched !== this.#countUntouched(before))
       throw new OptionError(
@@ -51,7 +51,7 @@ export class TouchedRows {
     const rows: RowChange[] = [];
     for (const [id, row] of before) rows.push(...this.#changesOf(row, this.#after.get(id)));
     for (const [id, row] of this.#after) if (!before.has(id)) rows.push(this.#whole("after", row));
-    return { name, columns, key, rows };
+    return { name, definition, columns, key, rows };
   }
 
   /** Whether the rows are now as the transaction has left them. */
@@ -68,7 +68,7 @@ export class TouchedRows {
     const key = this.#keyOf(before);
     if (!isWhole(key) || !areSame(key, this.#keyOf(after)))
       return [this.#whole("before", before), this.#whole("after", after)];
-    const isChanged = this.table.columns.map((_, i) => !Object.is(before[i], after[i]));
+    const isChanged = this.table.columns.map((_, i) => !isSame(before[i], after[i]));
     return [
       {
         before: isChanged.map((is, i) => (is || this.table.key.includes(i) ? before[i] : undefined)),
