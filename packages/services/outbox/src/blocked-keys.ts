@@ -1,40 +1,41 @@
-// A failed row blocks the later rows of its key. It has its negated id in `held_until`, and relays give the rows behind it the
-// same mark. So the index on that column finds the blocked keys, and lets a claim skip their backlog without reading it.
+// A failed row blocks the later rows of its key. It has its negated id in `held_until`, and a claim gives the same mark to the
+// rows that it meets behind it. Later claims skip marked rows without reading them.
 import type { Database } from "./table.ts";
 
-/** How many rows one statement marks or frees. */
-const stepMax = 5_000;
+/** How many rows one statement frees. */
+const freedMax = 5_000;
+/** How many marks one sweep checks. */
+const sweptMax = 200;
 
-/** The value of `held_until` for a row that fails. */
-export const failedMark = "CASE WHEN key IS NULL THEN 0 ELSE -id END";
+/** The rows in the index of blocked keys. The sum keeps the database from using the index on `held_until` in its place. */
+export const isMarkedKey = "held_until + 0 < 0 AND key IS NOT NULL";
 
-/** The condition that a mark blocks the row `one`. It needs `BlockedKeys.definition`. */
-export const blocksRow = "blocked.queue = one.queue AND blocked.key = one.key AND -blocked.mark <= one.id";
-
-/**
- * A key stays blocked until its last mark is gone, so rows can be freed in steps. Relays free them, and not `retry` or
- * `discard`, so that it also happens after a crash, or after an operator has deleted the failed row.
- */
+/** A row is blocked while an earlier row with its key has a mark, so rows can be freed in steps, and in any order. */
 export class BlockedKeys {
   readonly #database: Database;
   readonly #table: string;
+  /** The next sweep begins below this mark. */
+  #swept = 0;
 
   constructor(database: Database, table: string) {
     this.#database = database;
     this.#table = table;
   }
 
-  /** Defines `outbox$blocked` in a `WITH RECURSIVE`. It reads one row for each mark. */
-  get definition(): string {
-    const table = this.#table;
-    const first = (where: string): string =>
-      `(SELECT id FROM ${table} WHERE ${where} ORDER BY held_until LIMIT 1)`;
-    return `outbox$blocked (mark, queue, key) AS MATERIALIZED (
-      SELECT held_until, queue, key FROM ${table} WHERE id = ${first("held_until < 0")}
-      UNION ALL
-      SELECT one.held_until, one.queue, one.key FROM outbox$blocked AS blocked
-      JOIN ${table} AS one ON one.id = ${first("held_until > blocked.mark AND held_until < 0")}
-    )`;
+  /** An expression for the mark that blocks the row `one`, or NULL. It reads one row: only the index has this order. */
+  get markOfOne(): string {
+    return `CASE WHEN one.key IS NOT NULL AND ${this.#markBelow("0")} IS NOT NULL THEN (
+      SELECT CASE WHEN queue = one.queue AND key = one.key AND id < one.id THEN held_until END FROM ${this.#table}
+      WHERE ${isMarkedKey} AND (queue, key) >= (one.queue, one.key) ORDER BY queue, key, id LIMIT 1
+    ) END`;
+  }
+
+  #markBelow(mark: string): string {
+    return `(SELECT held_until FROM ${this.#table} WHERE held_until < ${mark} ORDER BY held_until DESC LIMIT 1)`;
+  }
+
+  #hasEnded(mark: string): string {
+    return `(SELECT failed_at FROM ${this.#table} WHERE id = -${mark}) IS NULL`;
   }
 
   /** Whether the table has more marked rows than `count`. */
@@ -52,31 +53,34 @@ export class BlockedKeys {
     return (await this.#database.query([sql, []], timeoutMs)).length > 0;
   }
 
-  /** Frees some rows whose failed row is gone, and marks some that are blocked. Returns whether there may be more to do. */
-  async step(timeoutMs: number): Promise<boolean> {
+  /** Frees some rows with these marks, unless their row has failed again. Returns whether there may be more. */
+  async free(marks: readonly number[], timeoutMs: number): Promise<boolean> {
     const [database, table] = [this.#database, this.#table];
-    if (database.isInUse?.() || !(await this.exceed(0, timeoutMs))) return false;
-    const changes = async (sql: string): Promise<number> =>
-      (await database.write(`${sql} RETURNING id`, timeoutMs))?.length ?? 0;
-    const marks = `WITH RECURSIVE ${this.definition}`;
-    const isFailed = `(SELECT failed_at FROM ${table} WHERE id = -blocked.mark) IS NOT NULL`;
-    const ended = `SELECT mark FROM (${marks} SELECT mark FROM outbox$blocked AS blocked WHERE NOT ${isFailed}) AS ended LIMIT 100`;
-    const endedMarks = (await database.query([ended, []], timeoutMs)).map(({ mark }) => Number(mark));
-    let count = 0;
-    // The row may have failed again since the query.
-    if (endedMarks.length > 0)
-      count += await changes(`UPDATE ${table} SET held_until = 0 WHERE id IN (
-        SELECT id FROM ${table} WHERE held_until IN (${endedMarks.join()}) AND failed_at IS NULL LIMIT ${stepMax}
-      )`);
-    // With an equality in place of the range, PostgreSQL would ignore the order, and might not use the index.
-    if (await this.hasUnmarked(timeoutMs))
-      count += await changes(`UPDATE ${table} SET held_until = behind.mark FROM (
-        ${marks} SELECT one.id AS row_id, max(blocked.mark) AS mark FROM (
-          SELECT id, queue, key FROM ${table}
-          WHERE held_until BETWEEN 0 AND 0 AND failed_at IS NULL ORDER BY held_until LIMIT ${stepMax}
-        ) AS one JOIN outbox$blocked AS blocked ON ${blocksRow} WHERE ${isFailed} GROUP BY one.id
-      ) AS behind WHERE id = behind.row_id`);
-    if (count > 0) await database.pause?.();
-    return count > 0;
+    if (marks.length === 0 || database.isInUse?.()) return false;
+    const sql = `UPDATE ${table} SET held_until = 0 WHERE id IN (
+      SELECT id FROM ${table} AS one WHERE held_until IN (${marks.join()}) AND ${this.#hasEnded("one.held_until")} LIMIT ${freedMax}
+    ) RETURNING id`;
+    if ((await database.write(sql, timeoutMs))?.length !== freedMax) return false;
+    await database.pause?.();
+    return true;
+  }
+
+  /**
+   * Checks the next few marks, and frees the rows that a crash or an operator's DELETE has left without their failed row.
+   * Returns whether there may be more.
+   */
+  async sweep(timeoutMs: number): Promise<boolean> {
+    if (this.#database.isInUse?.()) return false;
+    const sql = `SELECT mark, CASE WHEN ${this.#hasEnded("marks.mark")} THEN 1 ELSE 0 END AS ended FROM (
+      WITH RECURSIVE outbox$marks (mark, number) AS (
+        SELECT ${this.#markBelow(String(this.#swept))}, 1
+        UNION ALL SELECT ${this.#markBelow("mark")}, number + 1 FROM outbox$marks WHERE mark < 0 AND number < ${sweptMax}
+      ) SELECT mark FROM outbox$marks
+    ) AS marks WHERE mark < 0 ORDER BY mark`;
+    const rows = await this.#database.query([sql, []], timeoutMs);
+    const ended = rows.filter(({ ended }) => Number(ended) === 1).map(({ mark }) => Number(mark));
+    if (await this.free(ended, timeoutMs)) return true;
+    this.#swept = rows.length === sweptMax ? Number(rows[0]!.mark) : 0;
+    return false;
   }
 }

@@ -1,6 +1,7 @@
 import { OptionError } from "@coterie/host";
 import { chooseOptions } from "@coterie/node-kit";
 import { isAdapter, type TransactionAdapter } from "./adapters.ts";
+import { addBlockedIndex } from "./legacy/failed-rows.ts";
 import { type OutboxOptions, outboxTable } from "./options.ts";
 import { type Outbox, type OutboxWrites, openOutbox, queryMs } from "./outbox.ts";
 import { type Database, type Dialect, Layout, type Rows, type Statement } from "./table.ts";
@@ -54,6 +55,9 @@ function inlined([sql, values]: Statement): string {
   });
 }
 
+/** The statistics of an outbox are often outdated, and would then suggest reading all rows to find the first few. */
+const plans = "SET LOCAL enable_seqscan = off; SET LOCAL enable_bitmapscan = off; SET LOCAL jit = off";
+
 const byteaType = 17;
 
 /** Reads both forms that the setting `bytea_output` allows. */
@@ -87,31 +91,38 @@ export async function openPostgresOutbox(
   const lock = `SELECT pg_advisory_xact_lock(${lockClass}, hashtext('${table.split(".").at(-1)}'))`;
   const database: Database = {
     async query(statement, timeoutMs) {
-      const config = { text: inlined(statement), types, query_timeout: timeoutMs };
-      return ((await pool.query(config)) as Result).rows;
+      const config = { text: `${plans}; ${inlined(statement)}`, types, query_timeout: timeoutMs };
+      return ((await pool.query(config)) as readonly Result[]).at(-1)!.rows;
     },
     // The statements of one message are one transaction, which ends without waiting for this process. So a suspended relay
     // holds no lock, and poolers need no session. The last statement sees all that was committed before it got the lock.
     async write(sql, timeoutMs) {
       const settings = `SET TRANSACTION ISOLATION LEVEL READ COMMITTED; SET LOCAL statement_timeout = ${timeoutMs}`;
-      // The statistics of an outbox are often outdated, and would then suggest reading the whole table.
-      const plans = "SET LOCAL enable_seqscan = off; SET LOCAL jit = off";
       const config = { text: `${settings}; ${plans}; ${lock}; ${sql}`, types, query_timeout: timeoutMs };
       return ((await pool.query(config)) as readonly Result[]).at(-1)!.rows;
     },
     text,
   };
   // Even with IF NOT EXISTS, the statements need the right to create, and wait for all open transactions on the table.
-  const [found] = await database.query(["SELECT to_regclass(?)::text AS name", [layout.name]], queryMs);
-  if (found!.name === null) await database.write(layout.create, queryMs);
-  return openOutbox(database, layout, async (client: PostgresClient | TransactionAdapter, write) => {
-    if (!isAdapter(client) && (typeof client?.query !== "function" || isPool(client)))
-      throw new OptionError(
-        "The first argument must be the client of your transaction, from pool.connect(). Wrap the transaction of a library in fromDrizzle, fromKysely, fromKnex or fromPrisma.",
-      );
-    const { statement, checked } = write();
-    if (checked) await checked;
-    const [sql, values] = [numbered(statement[0]), [...statement[1]]];
-    await (isAdapter(client) ? client.runStatement(sql, values) : client.query(sql, values));
-  });
+  const lacks = async (name: string): Promise<boolean> =>
+    (await database.query(["SELECT to_regclass(?)::text AS name", [name]], queryMs))[0]!.name === null;
+  if (await lacks(layout.name)) await database.write(layout.create, queryMs);
+  const outbox = await openOutbox(
+    database,
+    layout,
+    async (client: PostgresClient | TransactionAdapter, write) => {
+      if (!isAdapter(client) && (typeof client?.query !== "function" || isPool(client)))
+        throw new OptionError(
+          "The first argument must be the client of your transaction, from pool.connect(). Wrap the transaction of a library in fromDrizzle, fromKysely, fromKnex or fromPrisma.",
+        );
+      const { statement, checked } = write();
+      if (checked) await checked;
+      const [sql, values] = [numbered(statement[0]), [...statement[1]]];
+      await (isAdapter(client) ? client.runStatement(sql, values) : client.query(sql, values));
+    },
+  );
+  // The application's writes wait while this statement waits for its lock.
+  if (await lacks(layout.name.replace(/"[^"]+"$/, `"${layout.blockedIndex}"`)))
+    await addBlockedIndex(layout, (sql) => database.write(`SET LOCAL lock_timeout = 1000; ${sql}`, queryMs));
+  return outbox;
 }

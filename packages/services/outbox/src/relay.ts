@@ -141,13 +141,14 @@ export class TableRelay implements Relay {
     this.#isCutOff = false;
     if (!(await this.#record())) return this.#onBusy();
     this.#counts.polls++;
-    const hasMoved = await this.#table.blockedKeys.step(leaseMs);
+    const hasMoved = await this.#table.blockedKeys.sweep(leaseMs);
     // Counted from before the claim, so that a relay that was suspended does not put rows that it has lost.
     const deadline = this.#host.clock.now() + leaseMs;
     const rows = await this.#table.claim(batchMax, leaseMs);
     if (rows === undefined) return this.#onBusy();
     this.#busySince = undefined;
     if (this.#interrupted.signal.aborted) return false;
+    if (rows === "only marked") return true;
     if (rows.length === 0) return hasMoved;
     await this.#deliver(rows, deadline);
     return !this.#interrupted.signal.aborted && (await this.#record());

@@ -1,6 +1,7 @@
 import { OptionError, sleep, systemClock } from "@coterie/host";
 import { chooseOptions, isSqliteLocked, retryWhileSqliteIsLocked } from "@coterie/node-kit";
 import { isAdapter, type TransactionAdapter } from "./adapters.ts";
+import { addBlockedIndex } from "./legacy/failed-rows.ts";
 import { type OutboxOptions, outboxTable } from "./options.ts";
 import { type Outbox, type OutboxWrites, openOutbox, queryMs, type Write } from "./outbox.ts";
 import { type Database, type Dialect, Layout, type Rows } from "./table.ts";
@@ -152,10 +153,13 @@ export async function openSqliteOutbox(
     isInUse: () => isInTransaction(connection),
     pause: () => sleep(systemClock(), 0),
   };
-  const found = await database.query(
-    ["SELECT 1 FROM sqlite_master WHERE name = ? COLLATE NOCASE", [table]],
-    queryMs,
-  );
-  if (found.length === 0) await whenUnlocked(connection, queryMs, () => connection.exec(layout.create));
-  return (await openOutbox(database, layout, insert)) as OpenedSqliteOutbox;
+  const lookup = "SELECT 1 FROM sqlite_master WHERE name = ? COLLATE NOCASE";
+  const lacks = async (name: string): Promise<boolean> =>
+    (await database.query([lookup, [name]], queryMs)).length === 0;
+  const run = (sql: string): Promise<unknown> =>
+    whenUnlocked(connection, queryMs, () => connection.exec(sql));
+  if (await lacks(table)) await run(layout.create);
+  const outbox = await openOutbox(database, layout, insert);
+  if (await lacks(layout.blockedIndex)) await addBlockedIndex(layout, run);
+  return outbox as OpenedSqliteOutbox;
 }

@@ -1,6 +1,6 @@
 import { type TraceContext, validTraceContext } from "@coterie/service-blocks/internal";
 import { values } from "@coterie/state-machine";
-import { BlockedKeys, blocksRow, failedMark } from "./blocked-keys.ts";
+import { BlockedKeys, isMarkedKey } from "./blocked-keys.ts";
 import { OutboxTableError } from "./errors.ts";
 import { markFailedRows } from "./legacy/failed-rows.ts";
 import { checkMessage, holdMsMax, type MessageOptions } from "./options.ts";
@@ -91,12 +91,15 @@ export class Layout {
   /** Quoted. The options allow only names that need no escaping. */
   readonly name: string;
   readonly dialect: Dialect;
+  /** Not quoted, and without the schema. */
+  readonly blockedIndex: string;
   readonly #index: string;
 
   constructor(table: string, dialect: Dialect) {
     this.name = `"${table.replace(".", '"."')}"`;
     this.dialect = dialect;
     this.#index = `"${table.split(".").at(-1)}_held"`;
+    this.blockedIndex = `${table.split(".").at(-1)}_blocked`;
   }
 
   get create(): string {
@@ -120,7 +123,12 @@ export class Layout {
   ${traceColumn} TEXT,
   ${tagsColumn} TEXT
 );
-CREATE INDEX IF NOT EXISTS ${this.#index} ON ${this.name} (held_until, id);`;
+CREATE INDEX IF NOT EXISTS ${this.#index} ON ${this.name} (held_until, id);
+${this.createBlockedIndex}`;
+  }
+
+  get createBlockedIndex(): string {
+    return `CREATE INDEX IF NOT EXISTS "${this.blockedIndex}" ON ${this.name} (queue, key, id) WHERE ${isMarkedKey};`;
   }
 
   /** Throws `OptionError`, and an error if the body cannot be encoded. */
@@ -190,11 +198,11 @@ export class Table {
   }
 
   /**
-   * Claims the oldest rows that are free. A row is not free while it is held, while an earlier row with its key is held or
-   * has failed, or while a row of its queue is held after an error. There is no cursor, because rows do not commit in the order
-   * of their ids. Undefined if the database is busy.
+   * Claims the oldest rows that are free. A row is not free while it is held, while an earlier row with its key is held, or
+   * while a row of its queue is held after an error. Rows whose key is blocked are marked instead. There is no cursor, because
+   * rows do not commit in the order of their ids. Undefined if the database is busy.
    */
-  async claim(count: number, leaseMs: number): Promise<readonly Row[] | undefined> {
+  async claim(count: number, leaseMs: number): Promise<readonly Row[] | "only marked" | undefined> {
     const [table, now] = [this.#name, this.#now];
     // A read would fix the snapshot of the application's transaction, whose first write could then fail.
     if (this.#database.isInUse?.()) return undefined;
@@ -206,17 +214,25 @@ export class Table {
     const candidates = await this.#candidates(leaseMs);
     if (candidates === undefined || !(await this.blockedKeys.hasUnmarked(leaseMs))) return [];
     const free = this.#free(candidates, count, await this.blockedKeys.exceed(scanMax, leaseMs));
-    const claimed = await this.#database.write(
-      `UPDATE ${table} SET held_until = ${now} + ${leaseMs}, attempts = attempts + 1, tried_at = coalesce(tried_at, ${now})
-      WHERE id IN (
-        SELECT id FROM (SELECT id, sum(bytes) OVER (ORDER BY id) - bytes AS ahead FROM (${free}) AS free) AS batch
-        WHERE ahead < ${batchBytesMax}
-      )
-      RETURNING id, attempts`,
+    const changed = await this.#database.write(
+      `UPDATE ${table} SET held_until = coalesce(mark, ${now} + ${leaseMs}),
+        attempts = CASE WHEN mark IS NULL THEN attempts + 1 ELSE attempts END,
+        tried_at = coalesce(tried_at, CASE WHEN mark IS NULL THEN ${now} END)
+      FROM (
+        SELECT id AS row_id, ${this.blockedKeys.markOfOne} AS mark
+        FROM (SELECT id, queue, key, sum(bytes) OVER (ORDER BY id) - bytes AS ahead FROM (${free}) AS free) AS one
+        WHERE ahead < ${batchBytesMax} LIMIT ${count}
+      ) AS batch WHERE id = row_id
+      RETURNING id, attempts, held_until`,
       leaseMs,
     );
-    if (claimed === undefined) return undefined;
-    if (claimed.length === 0) return [];
+    if (changed === undefined) return undefined;
+    if (changed.length === 0) return [];
+    const claimed = changed.filter(({ held_until }) => Number(held_until) >= 0);
+    if (claimed.length === 0) {
+      await this.#database.pause?.();
+      return "only marked";
+    }
     // The bodies are read separately, so that a relay that stops reading cannot hold the lock of the claim.
     const sql = `SELECT *, ${now} AS now FROM ${table} WHERE id IN (${idsOf(claimed)}) ORDER BY id`;
     const attempts = new Map(claimed.map(({ id, attempts }) => [Number(id), Number(attempts)]));
@@ -227,22 +243,20 @@ export class Table {
   /** The query for the oldest free rows among the candidates. */
   #free(candidates: string, count: number, hasBacklog: boolean): string {
     const oldest = (where: string, order: string): string => `
-      SELECT id, length(body) AS bytes FROM ${this.#name} AS one
+      SELECT id, queue, key, length(body) AS bytes FROM ${this.#name} AS one
       WHERE ${where} AND failed_at IS NULL
         AND id NOT IN (SELECT id FROM outbox$held)
         AND queue NOT IN (SELECT queue FROM outbox$held WHERE error IS NOT NULL)
         AND NOT EXISTS (
           SELECT 1 FROM outbox$held AS held WHERE held.queue = one.queue AND held.key = one.key AND held.id < one.id
         )
-        AND NOT EXISTS (SELECT 1 FROM outbox$blocked AS blocked WHERE ${blocksRow})
       ORDER BY ${order} LIMIT ${count}`;
     // Both orders keep the database from reading the backlog of blocked keys by its ids.
     const aroundBacklog = `SELECT * FROM (${oldest("held_until BETWEEN 0 AND 0", "held_until, id")}) AS unheld
       UNION ALL SELECT * FROM (${oldest(`held_until BETWEEN 1 AND ${Number.MAX_SAFE_INTEGER}`, "id + 0")}) AS expired
       ORDER BY id LIMIT ${count}`;
-    return `WITH RECURSIVE ${this.blockedKeys.definition},
-      outbox$held AS MATERIALIZED (SELECT id, queue, key, error FROM ${this.#name} WHERE ${this.#isHeld})
-      ${hasBacklog ? aroundBacklog : oldest(candidates, "id")}`;
+    return `WITH outbox$held AS MATERIALIZED (SELECT id, queue, key, error FROM ${this.#name} WHERE ${this.#isHeld})
+      ${hasBacklog ? aroundBacklog : oldest(`${candidates} AND held_until + 0 >= 0`, "id")}`;
   }
 
   /** A hold that ends later than any relay may ask for means that the clock was set back. */
@@ -305,10 +319,7 @@ export class Table {
 
   /** The statement that marks a row as failed. */
   failed(row: Row, error: Error): string {
-    return this.#update(
-      [row],
-      `held_until = ${failedMark}, failed_at = ${this.#now}, error = ${this.#reason(error)}`,
-    );
+    return this.#update([row], `held_until = -id, failed_at = ${this.#now}, error = ${this.#reason(error)}`);
   }
 
   /** Changes only rows that no other relay has claimed since. */
@@ -373,7 +384,10 @@ export class Table {
 
   async #onFailed(change: string, id: number, timeoutMs: number): Promise<boolean> {
     const sql = `${change} WHERE id = ? AND failed_at IS NOT NULL RETURNING id`;
-    return (await this.#database.query([sql, [id]], timeoutMs)).length > 0;
+    if ((await this.#database.query([sql, [id]], timeoutMs)).length === 0) return false;
+    // After an error, the sweeps of the relays free the rest.
+    while (await this.blockedKeys.free([-id], timeoutMs).catch(() => false));
+    return true;
   }
 }
 

@@ -127,3 +127,42 @@ onPostgres(
     t.deepEqual(times, [100_000, 100_000]);
   },
 );
+
+for (const statistics of ["missing", "stale", "fresh"])
+  onPostgres(
+    `PostgreSQL: a batch reads few of the failed and blocked rows, with ${statistics} statistics`,
+    async (t) => {
+      const { name, relay, write, arrived } = await begin(t, database);
+      await pool.query(`ALTER TABLE ${name} SET (autovacuum_enabled = off);
+      INSERT INTO ${name} (kind, queue, key, body) SELECT 'message', '${name}', 'k' || least(i, 15000), '' FROM generate_series(1, 30000) AS i;
+      ${statistics === "stale" ? `ANALYZE ${name};` : ""}
+      UPDATE ${name} SET held_until = -least(id, 15000), failed_at = CASE WHEN id <= 15000 THEN 1 END;
+      ${statistics === "fresh" ? `ANALYZE ${name}` : ""}`);
+      const rowsOf = (plan) =>
+        Math.max(
+          (plan["Actual Rows"] +
+            (plan["Rows Removed by Filter"] ?? 0) +
+            (plan["Rows Removed by Join Filter"] ?? 0)) *
+            plan["Actual Loops"],
+          ...(plan.Plans ?? []).map(rowsOf),
+        );
+      const seen: string[] = [];
+      const watched = { totalCount: 0, query: (config) => seen.push(config.text) && pool.query(config) };
+      const running = relay({}, services, await openPostgresOutbox(watched as never, { table: name }));
+      await until(() => running.metrics().polls > 1);
+      seen.length = 0;
+      await write([1], { key: "new" });
+      t.deepEqual(await arrived(15_000), [1]);
+      await running.close();
+      await write(
+        Array.from({ length: 100 }, (_, i) => i),
+        { key: "k2" },
+      );
+      for (const text of new Set(seen))
+        await database.transaction(async (client) => {
+          const results = await client.query(text.replace(/[^;]+$/, "EXPLAIN (ANALYZE, FORMAT JSON) $&"));
+          const rows = rowsOf([results].flat().at(-1).rows[0]["QUERY PLAN"][0].Plan);
+          t.true(rows < 6_000, `${rows} rows: ${text}`);
+        }, "ROLLBACK");
+    },
+  );

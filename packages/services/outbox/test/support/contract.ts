@@ -333,6 +333,11 @@ export function contract(kind, database) {
     arrived,
   }) => {
     await database.run(`DROP INDEX ${name}_held; CREATE INDEX ${name}_held ON ${name} (held_until)`);
+    await database.run(`DROP INDEX ${name}_blocked`);
+    await database.open({ table: name });
+    await t.throwsAsync(async () => database.run(`CREATE INDEX ${name}_blocked ON ${name} (id)`), {
+      message: /exists/,
+    });
     await write([1, 2, 3, "rest"], { key: "k" });
     await database.run(`WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 6000)
       INSERT INTO ${name} (kind, queue, key, body) SELECT kind, queue, key, body FROM n, ${name} WHERE id = 4;
@@ -347,6 +352,28 @@ export function contract(kind, database) {
     t.is((await arrived(6_002)).length, 4);
     await outbox.retry(1);
     t.deepEqual(await arrived(6_000), ["a", "b", "c", "d", 1, 2, 3]);
+  });
+
+  it("among many failed keys, each way out frees its key", async (t, {
+    name,
+    outbox,
+    relay,
+    write,
+    arrived,
+  }) => {
+    await write(["failed"]);
+    await database.run(`WITH RECURSIVE n(i) AS (SELECT 2 UNION ALL SELECT i + 1 FROM n WHERE i < 700)
+      INSERT INTO ${name} (kind, queue, key, body) SELECT kind, queue, 'k' || i, body FROM n, ${name} ORDER BY i;
+      UPDATE ${name} SET failed_at = 1, error = 'refused'`);
+    for (const i of [300, 500, 700, 701]) await write([i], { key: `k${i}` });
+    relay();
+    t.deepEqual(await arrived(3), [701]);
+    await database.run(`DELETE FROM ${name} WHERE id = 700`);
+    await arrived(2);
+    await outbox.discard(500);
+    await arrived(1);
+    await outbox.retry(300);
+    t.deepEqual(await arrived(), [701, 700, 500, "failed", 300]);
   });
 
   it("a full queue holds back only its own rows", async (t, {
