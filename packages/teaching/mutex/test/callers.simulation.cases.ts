@@ -125,3 +125,34 @@ test("acquire refuses an argument that it would ignore, and takes no lock", asyn
       t.regex(`${error.message}`, message);
     });
 });
+
+for (const algorithm of ["token-ring", "maekawa", "ricart-agrawala"] as const)
+  test(`${algorithm}: a node with a wrong list stops the lock until it is corrected, or lost by a ring`, async (t) => {
+    let extra = ["n4"];
+    const world = new World({
+      seed: 1,
+      nodes: 3,
+      start: (host, nodes) =>
+        createMutex(host, {
+          nodes: host.id === "n3" ? [...nodes, ...extra] : nodes,
+          algorithm,
+          lostAfterMs: 1_000,
+        }),
+    });
+    const tryAfter = async (ms: number) => {
+      await world.runFor(ms);
+      return world.call("n1", (mutex) =>
+        mutex.acquire().then(
+          (held) => held[Symbol.dispose]() ?? "acquired",
+          ({ name }) => name,
+        ),
+      );
+    };
+    t.is(await tryAfter(3_000), "OptionError");
+    world.crash("n3");
+    t.is(await tryAfter(300), "OptionError");
+    t.is(await tryAfter(2_000), algorithm === "token-ring" ? "acquired" : "OptionError");
+    extra = [];
+    world.start("n3");
+    t.is(await tryAfter(1_000), "acquired");
+  });

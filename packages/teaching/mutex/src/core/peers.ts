@@ -5,6 +5,8 @@ import type { Algorithm, MutexCore, MutexCoreOptions, MutexEffect } from "./mute
 export interface PeersOptions extends MutexCoreOptions {
   /** A hash of the options that must be the same on all nodes. */
   readonly settings: number;
+  /** After this silence, a node with other settings counts as lost. Only for an algorithm that gives up on silent nodes. */
+  readonly silenceMs?: number | undefined;
 }
 
 interface Peer {
@@ -13,6 +15,8 @@ interface Peer {
   /** The number of this node's greetings to it. It changes with `process`. */
   greeting: number;
   isDifferent: boolean;
+  /** If it is different: when it was last heard. Undefined once it counts as lost. */
+  heardAt?: number | undefined;
 }
 
 /**
@@ -43,9 +47,9 @@ export class Peers implements MutexCore {
     return this.#greetings + this.#algorithm.sent;
   }
 
-  /** The nodes that have other settings. */
+  /** The nodes that have other settings, and do not count as lost. */
   get different(): readonly NodeId[] {
-    return [...this.#peers].filter(([, { isDifferent }]) => isDifferent).map(([node]) => node);
+    return [...this.#peers].filter(([, { heardAt }]) => heardAt !== undefined).map(([node]) => node);
   }
 
   enter(now: number): void {
@@ -63,7 +67,11 @@ export class Peers implements MutexCore {
   advance(now: number): void {
     if (now >= this.#greetAt) {
       const unknown = [...this.#peers].filter(([, { process, isDifferent }]) => process === 0 || isDifferent);
-      for (const [node, peer] of unknown) this.#greet(node, peer);
+      const { silenceMs = Number.POSITIVE_INFINITY } = this.#options;
+      for (const [node, peer] of unknown) {
+        if (peer.heardAt !== undefined && now - peer.heardAt >= silenceMs) peer.heardAt = undefined;
+        this.#greet(node, peer);
+      }
       this.#greetAt = unknown.length > 0 ? now + this.#options.resendIntervalMs : Number.POSITIVE_INFINITY;
     }
     if (now >= this.#algorithm.deadline) this.#algorithm.advance(now);
@@ -75,6 +83,7 @@ export class Peers implements MutexCore {
     const isForUs = receiver === this.#options.process;
     // The first process has no predecessor, and its messages may overtake its answer.
     if (isForUs && peer?.process === 0) this.#meet(from, peer, message, now);
+    if (peer?.isDifferent && process === peer.process) this.#hearDifferent(peer, now);
     if (kind?.$case === "hello") {
       // In this order, the sender answers before its algorithm speaks.
       if (peer && process !== peer.process) this.#greet(from, peer);
@@ -95,11 +104,17 @@ export class Peers implements MutexCore {
     peer.process = process;
     peer.greeting++;
     peer.isDifferent = settings !== this.#options.settings;
+    peer.heardAt = undefined;
     if (peer.isDifferent) {
-      this.#effects.push({ type: "different" });
+      this.#hearDifferent(peer, now);
       this.#greetAt = Math.min(this.#greetAt, now + this.#options.resendIntervalMs);
     }
     this.#algorithm.meet(node, hasRestarted, now);
+  }
+
+  #hearDifferent(peer: Peer, now: number): void {
+    if (peer.heardAt === undefined) this.#effects.push({ type: "different" });
+    peer.heardAt = now;
   }
 
   #greet(node: NodeId, { greeting }: Peer): void {

@@ -52,8 +52,9 @@ export async function createMutex(
     1,
     2 ** 30,
   );
+  const silenceMs = settings.algorithm === "token-ring" ? settings.lostAfterMs : undefined;
   const open = (algorithm: Algorithm, file?: AtomicFile): MutexNode =>
-    new MutexNode(host, settings, new Peers({ ...common, settings: hash }, algorithm), file);
+    new MutexNode(host, settings, new Peers({ ...common, settings: hash, silenceMs }, algorithm), file);
   if (settings.algorithm === "maekawa") return closable(open(new MaekawaCore(common)));
   if (settings.algorithm === "ricart-agrawala") return closable(open(new RicartAgrawalaCore(common)));
   const file = await openAtomicFile(host.disk, `mutex/${settings.name}`);
@@ -151,7 +152,7 @@ class MutexNode implements Mutex {
   /** Nodes with different lists can each find a quorum of their own. */
   #differentError(): OptionError {
     return new OptionError(
-      `The lock has other nodes or another algorithm on ${this.#core.different.join(", ")}. Open it with the same options on all nodes.`,
+      `The lock has other nodes or another algorithm on ${this.#core.different.join(", ")}. Open it with the same options on all nodes, also on one that has stopped since.`,
     );
   }
 
