@@ -33,7 +33,8 @@ const mistakes: [RegExp, Parameters<typeof results>[1]][] = [
   [/instance of Point/, (comm) => comm.send({ at: [new (class Point {})()] }, 1)],
   [/instance of URL/, async (comm) => comm.bsend(new Map([[new URL("file:///"), 1]]), 1)],
   [/instance of Row/, (comm) => comm.ask(new Set([new (class Row extends Array {})()]), 1)],
-  [/properties of this Error/, (comm) => comm.ssend(Object.assign(new Error(), { code: 1 }), 1)],
+  [/properties of this Date/, (comm) => comm.ssend(Object.assign(new Date(0), { code: 1 }), 1)],
+  [/instance of URL/, (comm) => comm.send(Object.assign(new Error(), { url: new URL("file:///") }), 1)],
   [/instance of OptionError/, (comm) => comm.send(new Error("", { cause: new OptionError("") }), 1)],
   [/symbol key/, (comm) => comm.send({ [Symbol.iterator]: 1 }, 1)],
   [/inherited/, (comm) => comm.send(Object.create({ __proto__: null, a: 1 }), 1)],
@@ -57,4 +58,14 @@ test("a combine that returns a promise fails the operation", async (t) => {
     const reduced = comm.reduce(1, (a, b) => Promise.resolve(a + b));
     await (comm.rank === 0 ? t.throwsAsync(reduced, { message: /^combine must/ }) : reduced);
   });
+});
+
+test("an error arrives with its properties, also as a cause", async (t) => {
+  const cause = Object.assign(new TypeError("inner"), { code: "ENOENT" });
+  const error = Object.assign(new Error("outer", { cause }), { at: new Date(5) });
+  const [got] = await results(
+    { size: 2 },
+    async (comm) => (await comm.sendrecv({ error }, 1 - comm.rank)).data.error,
+  );
+  t.deepEqual([got, got.cause, got.cause.code], [error, cause, "ENOENT"]);
 });

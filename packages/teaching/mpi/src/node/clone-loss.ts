@@ -6,8 +6,11 @@ const restoredErrors: ReadonlySet<string> = new Set(
   "Error EvalError RangeError ReferenceError SyntaxError TypeError URIError".split(" "),
 );
 
-/** Describes the first object that `serialize` of `node:v8` would silently change. Undefined if there is none. */
-export function findCloneLoss(data: unknown): string | undefined {
+/**
+ * Describes the first object that `serialize` of `node:v8` would silently change. Undefined if there is none. It also drops the
+ * properties of errors, which are added to `properties` instead.
+ */
+export function findCloneLoss(data: unknown, properties: Map<object, object>): string | undefined {
   if (typeof data !== "object" || data === null) return undefined;
   // The loop also visits the objects that it adds.
   const objects = new Set<object>([data]);
@@ -23,7 +26,9 @@ export function findCloneLoss(data: unknown): string | undefined {
     const tag = tagOf(value);
     if (tag === "Map") for (const key of (value as Map<unknown, unknown>).keys()) add(key);
     if (tag === "Map" || tag === "Set") for (const member of (value as Set<unknown>).values()) add(member);
-    if (tag === "Error") add((value as Error).cause);
+    if (tag !== "Error") continue;
+    add((value as Error).cause);
+    if (Object.keys(value).length > 0) properties.set(value, Object.fromEntries(Object.entries(value)));
   }
   return undefined;
 }
@@ -46,5 +51,7 @@ function lossOf(value: object): string | undefined {
   if (name === tag && (ArrayBuffer.isView(value) || name === "Array")) return undefined;
   const isRestored = tag === "Error" ? restoredErrors.has(name) : name === tag && restored.has(name);
   if (!isRestored) return `an instance of ${name}`;
-  return name !== "String" && Object.keys(value).length > 0 ? `the properties of this ${name}` : undefined;
+  return name !== "String" && tag !== "Error" && Object.keys(value).length > 0
+    ? `the properties of this ${name}`
+    : undefined;
 }

@@ -6,8 +6,10 @@ import { findCloneLoss } from "./clone-loss.ts";
 
 const asBytes = 0;
 const asValue = 1;
+/** A value, and a map from the errors in it to their properties. */
+const withProperties = 2;
 /** From this value on: the bytes of a typed array. The value minus `asNumbers` is the index of the array's type in the list. */
-const asNumbers = 2;
+const asNumbers = 3;
 const kindsOfNumbers = [
   Int8Array,
   Uint8ClampedArray,
@@ -34,9 +36,11 @@ export function pack(data: unknown): Packed {
     const payload = new Uint8Array(data.buffer, data.byteOffset, data.byteLength);
     if (kind >= 0) return { payload, format: asNumbers + kind };
   }
-  const loss = findCloneLoss(data);
+  const properties = new Map<object, object>();
+  const loss = findCloneLoss(data, properties);
   if (loss !== undefined)
     throw new OptionError(`A message cannot carry ${loss}. Convert it to plain data before you send it.`);
+  if (properties.size > 0) return { payload: serialize([data, properties]), format: withProperties };
   return { payload: serialize(data), format: asValue };
 }
 
@@ -44,6 +48,12 @@ export function pack(data: unknown): Packed {
 export function unpack<T>({ payload, format }: Received): T {
   if (format === asBytes) return payload as T;
   if (format === asValue) return deserialize(payload) as T;
+  if (format === withProperties) {
+    const [data, properties] = deserialize(payload) as [T, Map<object, object>];
+    for (const [error, own] of properties)
+      Object.defineProperties(error, Object.getOwnPropertyDescriptors(own));
+    return data;
+  }
   const Numbers = kindsOfNumbers[format - asNumbers] as new (buffer: ArrayBufferLike) => unknown;
   return new Numbers(payload.buffer) as T;
 }

@@ -95,7 +95,7 @@ export class Process implements AsyncDisposable {
       for (const number of effect.operations) this.refuse(number, new DeadlockError(effect.why));
     } else if (effect.type === "different") {
       this.#mismatch = new OptionError(
-        `${effect.node} has another list of nodes. Create the communicator with the same nodes, in the same order, in all processes.`,
+        `${effect.node} has another list of nodes. Close the communicator in all processes, and create it again with the same nodes in the same order.`,
       );
       for (const number of this.#callers.keys()) this.refuse(number, this.#mismatch);
     } else {
