@@ -1,4 +1,4 @@
-const depthMax = 200;
+const depthMax = 1_000;
 
 export interface JsonLossOptions {
   /** Accepts an object with `toJSON`, such as a `Date`, if JSON keeps what this method returns. Default: false. */
@@ -42,7 +42,10 @@ function lossOf(value: unknown, depth: number, options: JsonLossOptions): Loss |
   const base = isArray && prototype !== null ? Object.getPrototypeOf(prototype) : prototype;
   if (base !== null && Object.getPrototypeOf(base) !== null && !(options.allowsInstances && hasFields(value)))
     return { found: `an instance of ${prototype.constructor?.name ?? "a class"}`, path: [] };
-  if (!options.allowsToJson && definesItsJson(value)) return undefined;
+  if (!options.allowsToJson && definesItsJson(value)) {
+    const converted = value.toJSON();
+    if (converted !== value) return lossOf(converted, depth + 1, options);
+  }
   for (const key of isArray ? value.keys() : Object.keys(value)) {
     const member = (value as Record<string | number, unknown>)[key];
     // A property that is undefined reads the same after JSON has left it out.
@@ -55,7 +58,7 @@ function lossOf(value: unknown, depth: number, options: JsonLossOptions): Loss |
 }
 
 /** A `toJSON` that was hidden on one object is no accident: it gives the form in which its author sends the object. */
-function definesItsJson(value: object): boolean {
+function definesItsJson(value: object): value is { toJSON(): unknown } {
   if (typeof (value as { toJSON?: unknown }).toJSON !== "function") return false;
   return Object.getOwnPropertyDescriptor(value, "toJSON")?.enumerable === false;
 }

@@ -55,8 +55,8 @@ test("findJsonLoss names the first value that JSON would change, and accepts wha
     [[1, -1 / 0], {}, "-Infinity at 1"],
     [Array(1), {}, "undefined at 0"],
     [{ n: 1n }, {}, "a bigint at n"],
-    [nested(200), {}, undefined],
-    [nested(201), {}, "a cycle or more than 200 levels at 0.0.0.0.0.0.0.0"],
+    [nested(1_000), {}, undefined],
+    [nested(1_001), {}, "a cycle or more than 1000 levels at 0.0.0.0.0.0.0.0"],
     [new Date(0), instances, "an instance of Date"],
     [[new Date(0)], toJson, undefined],
     [new Date(Number.NaN), toJson, "an invalid Date, or another toJSON that returns null"],
@@ -71,4 +71,10 @@ test("findJsonLoss names the first value that JSON would change, and accepts wha
     [{ [Symbol.iterator]: 1 }, {}, undefined],
   ])
     t.is(findJsonLoss(value, options), loss);
+});
+
+test("findJsonLoss checks the result of a hidden toJSON", (t) => {
+  const hiding = (result) => Object.defineProperty({ own: new Map() }, "toJSON", { value: () => result });
+  t.is(findJsonLoss(hiding({ n: 1 })), undefined);
+  t.is(findJsonLoss(hiding({ n: Number.NaN })), "NaN at n");
 });
