@@ -6,13 +6,21 @@ const placeholder =
 /** Stricter than `unexpandedVariable`, because a random secret may contain `$` or `%`. */
 const reference = /^(?:\$\(.+\)|`.+`|\$\{.+\}|\$[A-Z_]+|%[A-Z_]+%|\$?\{\{.+\}\})(?:\s+#.*)?$/;
 const path = /^(?:file:|\.\.?\/|~\/|\/(?:run|etc|var|mnt|secrets?)\/)/;
+/** A random secret can have these forms too, so they count only with a telling word. */
+const likeReference = /^(?:\$(?:env:)?\w+|%\w+%)(?:\s+#.*)?$/i;
+const likePath = /^(?:[A-Za-z]:)?[\w.-]*(?:[/\\][\w.-]+)+$/;
+const tellingWord = /secret|Secret|SECRET|coterie|Coterie|COTERIE|PASSWORD|CLUSTER|[a-z]{3}\.(?:txt|key)$/;
+const command = /^(?:openssl rand|head -c ?\d+) /;
 
 /** Why other people can guess a secret, as the end of a sentence; undefined if there is no known reason. */
 export function whyGuessable(secret: string): string | undefined {
   const text = unquote(secret);
   if (placeholder.test(text)) return "is a placeholder";
-  if (reference.test(text)) return "is a variable or a command that was not replaced with its value";
-  if (path.test(text)) return "is the path of a file instead of the file's content";
+  const isTelling = tellingWord.test(text);
+  if (reference.test(text) || command.test(text) || (isTelling && likeReference.test(text)))
+    return "is a variable or a command that was not replaced with its value";
+  if (path.test(text) || (isTelling && likePath.test(text)))
+    return "is the path of a file instead of the file's content";
   return undefined;
 }
 
