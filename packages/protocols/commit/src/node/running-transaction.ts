@@ -1,7 +1,7 @@
 import { type Clock, OptionError } from "@coterie/host";
 import type { TransactionId } from "../core/transaction-id.ts";
 import { EndedError } from "../errors.ts";
-import { withBeforeVote } from "../participants/before-vote.ts";
+import { type BeforeVote, withBeforeVote } from "../participants/before-vote.ts";
 import type { ParticipantHost, Perform, Target } from "../participants/participant.ts";
 import { warnOnce } from "../participants/warn-once.ts";
 
@@ -43,6 +43,7 @@ export class RunningTransaction implements Transaction {
   /** Created on first use, because aborting a signal takes about a tenth of a transaction's time. */
   #controller: AbortController | undefined;
   #ended = false;
+  readonly #beforeVote: BeforeVote = (check) => this.beforeVote(check);
   /** Set once the transaction has committed. An operation that fails then was too late, and its caller may not notice. */
   #committedOn: ParticipantHost | undefined;
   readonly #pending: Set<Promise<unknown>> = new Set();
@@ -71,10 +72,7 @@ export class RunningTransaction implements Transaction {
   on<Session>(target: Target<Session>): Session {
     return sessionOf(
       target,
-      withBeforeVote(
-        (operation) => this.perform(target, operation),
-        (check) => this.beforeVote(check),
-      ),
+      withBeforeVote((operation) => this.perform(target, operation), this.#beforeVote),
     );
   }
 

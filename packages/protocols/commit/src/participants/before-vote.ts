@@ -1,7 +1,10 @@
 // Lets a session tell its transaction that operations may arrive shortly after the work function has returned.
 import type { Perform } from "./participant.ts";
 
-/** Delays the vote until a turn of the event loop has passed without operations. Then calls `check`, which may add one. */
+/**
+ * Delays the vote until a turn of the event loop has passed without operations. Then calls `check`, which may add one.
+ * All sessions of a transaction have the same function.
+ */
 export type BeforeVote = (check: () => void) => void;
 
 const key: unique symbol = Symbol("beforeVote");

@@ -1,9 +1,12 @@
 // Carries the queries of libraries such as Drizzle to a participant, and the driver's complete results back.
 import { OptionError } from "@coterie/host";
 import { beforeVoteOf } from "./before-vote.ts";
+import { countExplicitLocks } from "./explicit-locks.ts";
 import type { Perform } from "./participant.ts";
-import { copyValues, pack, unpack } from "./portable-query.ts";
+import { copyValues, pack, portableValues, unpack } from "./portable-query.ts";
+import { restoreIntervals } from "./postgres/intervals.ts";
 import type { PostgresOperation } from "./postgres/postgres-session.ts";
+import type { Dialect } from "./sql-tokens.ts";
 
 export type DriverOptions = Readonly<Record<string, unknown>>;
 export type Callback = (error: unknown, ...results: unknown[]) => void;
@@ -14,6 +17,8 @@ export interface DriverQuery extends PostgresOperation {
   readonly options?: DriverOptions | undefined;
   /** Identifies the library's own transaction that the query belongs to. */
   readonly inner?: number | undefined;
+  /** See `countExplicitLocks`. */
+  readonly explicitLocks?: number | undefined;
 }
 
 interface DriverOperation {
@@ -70,17 +75,25 @@ export function failingStream(error: Error): unknown {
 /** Sends a query to its participant. A participant on another node gets the result of `portable`. */
 export async function sendDriverQuery(
   perform: Perform,
+  dialect: Dialect,
   query: DriverQuery,
   portable: () => DriverQuery = () => query,
 ): Promise<unknown> {
   if (beginning.test(query.text)) throw refuse(perform, nested);
   const values = copyValues(query.values);
+  const locks = dialect === "postgres" ? countExplicitLocks(perform, query.text) : {};
   // Not enumerable, because an operation with a visible function is not replayed after a conflict.
-  const operation = Object.defineProperty({ driverQuery: { ...query, values } }, "toJSON", {
-    value: (): DriverOperation => ({ driverQuery: pack({ ...portable(), values }) }),
+  const operation = Object.defineProperty({ driverQuery: { ...query, ...locks, values } }, "toJSON", {
+    value: (): DriverOperation => ({
+      driverQuery: pack({ ...portable(), ...locks, values: portableValues(values, dialect) }),
+    }),
   });
   const result = await perform(operation);
-  return typeof result === "string" ? unpack(result) : result;
+  if (typeof result !== "string") return result;
+  const unpacked = unpack(result);
+  if (dialect === "postgres")
+    for (const { rows } of [unpacked].flat() as { rows: [] }[]) restoreIntervals(rows);
+  return unpacked;
 }
 
 export function isDriverOperation(operation: unknown): operation is DriverOperation {

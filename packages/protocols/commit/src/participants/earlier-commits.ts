@@ -27,7 +27,7 @@ export async function awaitEarlierCommits(
       if (pausedMs >= warnAfterMs)
         warnOnce(
           host,
-          `A plain read waits for the prepared transaction ${awaited[0]!.transaction}, and may time out. Start that transaction's nodes, or resolve it with decide. A read with FOR UPDATE or FOR SHARE waits only for its rows.`,
+          `A read waits for the prepared transaction ${awaited[0]!.transaction}, and may time out. Start that transaction's nodes, or resolve it with decide. A read of known rows with FOR UPDATE or FOR SHARE waits only for these.`,
           "plain read",
         );
       await server.pause(ms);

@@ -2,7 +2,10 @@
 import { base64Decode, base64Encode } from "@bufbuild/protobuf/wire";
 import { OptionError } from "@coterie/host";
 import { values as valueCodec } from "@coterie/state-machine";
+import { countExplicitLocks } from "./explicit-locks.ts";
 import type { Perform } from "./participant.ts";
+import { restoreIntervals } from "./postgres/intervals.ts";
+import type { Dialect } from "./sql-tokens.ts";
 
 // JSON would change dates and buffers, and cannot represent a bigint.
 export const pack = (value: unknown): string => base64Encode(valueCodec().encode(value));
@@ -38,6 +41,10 @@ export function copyValues<Value>(value: Value, copies: Map<unknown, unknown> = 
   const copy = (Array.isArray(value) ? value.slice() : { ...value }) as Record<string, unknown>;
   copies.set(value, copy);
   for (const key of Object.keys(value)) copy[key] = copyValues((value as typeof copy)[key], copies);
+  // A hidden method such as `toJSON` decides what the driver sends.
+  for (const key of Object.getOwnPropertyNames(value))
+    if (!Object.hasOwn(copy, key))
+      Object.defineProperty(copy, key, Object.getOwnPropertyDescriptor(value, key)!);
   return copy as Value;
 }
 
@@ -46,42 +53,47 @@ interface Convertible {
   toSqlString?(): string;
 }
 
-/** Returns a parameter that `pack` accepts and that a driver treats like the given one. Throws if there is none. */
-function portable(value: unknown): unknown {
-  if (typeof value !== "object" || value === null) return value;
-  if (value instanceof Date || value instanceof Uint8Array) return value;
-  if (ArrayBuffer.isView(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
-  const { toPostgres, toSqlString } = value as Convertible;
-  if (Array.isArray(value) && !toPostgres) return Array.from(value, portable);
-  const hasFields = Object.prototype.toString.call(value) === "[object Object]";
-  const converts = toPostgres || toSqlString || "toJSON" in value;
-  if (hasFields && !converts && canPack({ ...value })) return { ...value };
-  // The drivers send the JSON of a document, whatever its classes are.
-  const json = JSON.stringify(value);
-  const prepare = (one: unknown): unknown => (typeof one === "string" ? one : JSON.stringify(one));
-  const isDocument = hasFields && json.startsWith("{");
-  if (isDocument && !toSqlString && (!toPostgres || prepare(toPostgres.call(value, prepare)) === json))
-    return JSON.parse(json);
+const hasFields = (value: object): boolean => Object.prototype.toString.call(value) === "[object Object]";
+
+function refuseValue(value: object): never {
   throw new OptionError(`An instance of ${value.constructor?.name} cannot keep its conversion to SQL.`);
 }
 
-function canPack(value: unknown): boolean {
-  try {
-    valueCodec().encode(value);
-    return true;
-  } catch {
-    return false;
-  }
+/** `pg` sends an object as the result of its `toPostgres`, or else as JSON. */
+function forPostgres(value: unknown): unknown {
+  if (typeof value !== "object" || value === null) return value;
+  if (value instanceof Date || value instanceof Uint8Array) return value;
+  if (ArrayBuffer.isView(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
+  if (Array.isArray(value)) return Array.from(value, forPostgres);
+  const textOf = (part: unknown): string => {
+    const text = forPostgres(part);
+    return typeof text === "string" ? text : refuseValue(value);
+  };
+  const { toPostgres } = value as Convertible;
+  if (typeof toPostgres === "function") return textOf(toPostgres.call(value, textOf));
+  const json: string | undefined = JSON.stringify(value);
+  return hasFields(value) && json?.startsWith("{") ? json : refuseValue(value);
 }
 
-function portableQuery({ text, values }: Query): PortableQuery {
+/** `mysql2` never uses JSON. It sends an object's fields, or the result of `toSqlString` or `toString`. */
+function forMysql(value: unknown): unknown {
+  if (typeof value !== "object" || value === null) return value;
+  if (value instanceof Date || value instanceof Uint8Array) return value;
+  if (Array.isArray(value)) return Array.from(value, forMysql);
+  const converts = (value as Convertible).toSqlString || Object.getOwnPropertySymbols(value).length > 0;
+  const hasText = typeof value.toString === "function" && value.toString !== Object.prototype.toString;
+  if (!hasFields(value) || converts || hasText) refuseValue(value);
+  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, forMysql(one)]));
+}
+
+/** Returns values that `pack` accepts and that the driver treats like the given ones. Throws if there are none. */
+export function portableValues(values: unknown, dialect: Dialect): unknown {
+  return dialect === "postgres" ? forPostgres(values) : forMysql(values);
+}
+
+function portableQuery({ text, values }: Query, dialect: Dialect): PortableQuery {
   try {
-    const isNamed =
-      typeof values === "object" && values !== null && !Array.isArray(values) && isPlain(values);
-    const sent = isNamed
-      ? Object.fromEntries(Object.entries(values).map(([name, value]) => [name, portable(value)]))
-      : portable(values);
-    return { packed: pack({ text, values: sent }) };
+    return { packed: pack({ text, values: portableValues(values, dialect) }) };
   } catch (error) {
     return {
       refusal: `A value cannot be sent to another node. Convert it first. ${(error as Error).message}`,
@@ -90,13 +102,22 @@ function portableQuery({ text, values }: Query): PortableQuery {
 }
 
 /** Sends the query of a database session. */
-export function sendQuery<Result>(perform: Perform, text: string, values: unknown): Promise<Result> {
-  const query: Query = { text, values: copyValues(values) };
+export function sendQuery<Result>(
+  perform: Perform,
+  dialect: Dialect,
+  text: string,
+  values: unknown,
+): Promise<Result> {
+  const locks = dialect === "postgres" ? countExplicitLocks(perform, text) : {};
+  const query: Query = { text, values: copyValues(values), ...locks };
   // Not enumerable, because an operation with a visible function is not replayed after a conflict.
-  Object.defineProperty(query, "toJSON", { value: () => portableQuery(query) });
+  Object.defineProperty(query, "toJSON", { value: () => ({ ...portableQuery(query, dialect), ...locks }) });
   const result = perform(query).then((given) => {
     const { rows } = (given ?? {}) as { rows?: unknown };
-    return typeof rows === "string" ? { ...(given as object), rows: unpack(rows) } : given;
+    if (typeof rows !== "string") return given;
+    const unpacked = unpack(rows) as unknown[];
+    if (dialect === "postgres") restoreIntervals(unpacked);
+    return { ...(given as object), rows: unpacked };
   });
   // The caller may ignore the result, because a failed operation aborts the transaction.
   result.catch(() => {});

@@ -6,6 +6,8 @@ export interface Access {
   readonly readsPlainly: boolean;
   /** It may lock or write rows. */
   readonly mayLock: boolean;
+  /** It may write rows, apart from what its functions do. */
+  readonly mayWrite: boolean;
 }
 
 const wordsOf = (text: string): ReadonlySet<unknown> => new Set(text.split(" "));
@@ -16,7 +18,7 @@ const readable = wordsOf("select with values ( set reset show savepoint release 
 const afterTables = wordsOf("where group having window order limit returning set union intersect except for");
 /** The words before a parenthesis that call no function of the user. */
 const builtIn = wordsOf(
-  "select from join on using where and or not in any all exists as values over by when then else union cast coalesce nullif count sum min max avg now concat lower upper set_config current_setting nextval currval lastval last_insert_id row_count pg_notify hashtext hashtextextended get_lock release_lock",
+  "select from join on using where and or not in any all exists as values over by when then else union cast coalesce nullif count sum min max avg now concat lower upper set_config current_setting nextval currval lastval last_insert_id row_count found_rows pg_notify hashtext hashtextextended get_lock release_lock",
 );
 
 /** One level of parentheses. */
@@ -37,19 +39,25 @@ const simpleWrite =
   /^\s*(?:INSERT|UPDATE|REPLACE|DELETE\s+FROM)\b(?![\s\S]*(?:\b(?:FROM|JOIN|USING|TABLE|SELECT)\b|;\s*\S))/i;
 
 export function accessOf(text: string, dialect: Dialect): Access {
-  if (simpleWrite.test(text)) return { readsPlainly: false, mayLock: true };
+  if (simpleWrite.test(text)) return { readsPlainly: false, mayLock: true, mayWrite: true };
   const all = split(tokensOf(text, dialect), 0, ";")
     .filter((tokens) => tokens.length > 0)
     .map(accessOfStatement);
-  return { readsPlainly: all.some((one) => one.readsPlainly), mayLock: all.some((one) => one.mayLock) };
+  return {
+    readsPlainly: all.some((one) => one.readsPlainly),
+    mayLock: all.some((one) => one.mayLock),
+    mayWrite: all.some((one) => one.mayWrite),
+  };
 }
 
 function accessOfStatement(tokens: readonly Token[]): Access {
-  if (!readable.has(tokens[0]) && !writing.has(tokens[0])) return { readsPlainly: true, mayLock: true };
+  if (!readable.has(tokens[0]) && !writing.has(tokens[0]))
+    return { readsPlainly: true, mayLock: true, mayWrite: true };
   const scopes: Scope[] = [{ sources: 0, tables: 0 }];
   /** The names of WITH. Their own scopes show what they read. */
   const subqueries = new Set<string>();
-  let [readsPlainly, locks, calls] = [false, writing.has(tokens[0]), false];
+  let [readsPlainly, locks, calls] = [false, false, false];
+  let mayWrite = writing.has(tokens[0]);
   const close = ({ sources, tables, locks, name }: Scope): void => {
     if (name !== undefined) subqueries.add(name);
     readsPlainly ||= tables > 0 && locks !== "all" && !(locks === "some" && sources === 1);
@@ -69,7 +77,7 @@ function accessOfStatement(tokens: readonly Token[]): Access {
       scope.locks = next === "of" ? "some" : "all";
     } else if (token === "select" || (writing.has(token) && next !== "(")) {
       scope.isQuery = true;
-      locks ||= token !== "select";
+      mayWrite ||= token !== "select";
     } else if (afterTables.has(token)) scope.isInTables = false;
     else if (beginsSource(scope, token, before)) {
       scope.isInTables = true;
@@ -81,8 +89,9 @@ function accessOfStatement(tokens: readonly Token[]): Access {
     }
   }
   for (const scope of scopes) close(scope);
+  locks ||= mayWrite;
   // Like a trigger, a function in a statement that writes or locks is part of that.
-  return { readsPlainly: readsPlainly || (calls && !locks), mayLock: locks || calls };
+  return { readsPlainly: readsPlainly || (calls && !locks), mayLock: locks || calls, mayWrite };
 }
 
 /** `FOR KEY SHARE` does not count, because it waits for no change of other columns. */

@@ -8,7 +8,7 @@ import { participantContract } from "../../src/contract.ts";
 import { transactionId } from "../../src/core/transaction-id.ts";
 import { type MysqlOptions, type MysqlPool, type MysqlSession, mysql } from "../../src/index.ts";
 import { isConflict } from "../../src/node/task-runner.ts";
-import { databasePrefixOf, namesOf, prefixOf } from "../../src/participants/mysql/xid.ts";
+import { databasePrefixOf, namesOf, prefixOf, taggedPrefixOf } from "../../src/participants/mysql/xid.ts";
 import { diskHost } from "../support/disk-host.ts";
 import { isInstalled, MariadbServer } from "../support/mariadb-server.ts";
 import { runExample } from "../support/run-example.ts";
@@ -57,6 +57,7 @@ function breakingAt(statement: RegExp, arrives: boolean): MysqlPool {
 test("XA ids keep their format, because servers store them", (t) => {
   t.is(namesOf(prefixOf("shop", "stock"), "a:log:rs:1").xid, "'vd04it6sj25d:a:log:rs:1', '', 1668248677");
   t.is(databasePrefixOf("shop", "stock", "production"), "3mpgev2upuyt2:");
+  t.is(taggedPrefixOf("shop", "stock", "production"), "3mpgev2upuyt2_lqib0a:");
 });
 
 const onServer = needs(flavor, isInstalled[flavor], test.serial);
@@ -361,6 +362,82 @@ onServer("writes are refused while a table cannot roll back, until it is convert
   t.is(await attempt(running, "INSERT INTO old VALUES (1)"), "ran");
   t.regex(await attempt(running, "INSERT INTO `archive`.`old` VALUES (1)"), /archive\.old/);
   t.deepEqual(await rows("SELECT * FROM old UNION SELECT * FROM archive.old"), []);
+});
+
+onServer("a table that cannot roll back is found on each way to it, and stops no read", async (t) => {
+  await rows("CREATE DATABASE attic");
+  await rows("CREATE TABLE attic.box (n int) ENGINE = MyISAM");
+  await rows("INSERT INTO attic.box VALUES (0)");
+  await rows(
+    "CREATE FUNCTION attic.fill() RETURNS int DETERMINISTIC BEGIN UPDATE box SET n = 1; RETURN 1; END",
+  );
+  t.teardown(() => rows("DROP DATABASE attic"));
+  const attempt = ({ participant, on }, text: string, values?: unknown[]): Promise<string> => {
+    const id = next();
+    return on(id)
+      .query(text, values)
+      .then(() => "ran", String)
+      .finally(() => participant.abort(id));
+  };
+  const outside = await open();
+  t.is(await attempt(outside, add(83)), "ran");
+  t.regex(await attempt(outside, "UPDATE account, attic.box SET n = 1"), /attic\.box/);
+  t.regex(await attempt(outside, "UPDATE ?? SET n = 1", ["attic.box"]), /attic\.box/);
+  t.regex(await attempt(outside, "SELECT attic.fill()"), /attic\.box/);
+  await rows("CREATE TRIGGER spill AFTER INSERT ON x FOR EACH ROW UPDATE attic.box SET n = 1");
+  t.regex(await attempt(await open(), "INSERT INTO x VALUES (70, '')"), /attic\.box/);
+  await rows("DROP TRIGGER spill");
+  const ansi = server.pool({ database: "attic" });
+  ansi.pool.on("connection", (connection) => connection.query("SET sql_mode = 'ANSI'"));
+  const inside = await open(ansi);
+  for (const text of ["UPDATE box SET n = 1", "SELECT fill()"])
+    t.regex(await attempt(inside, text), /tables: box/);
+  t.is(await attempt(inside, "SELECT IFNULL(n, 0) FROM box FOR UPDATE"), "ran");
+  t.deepEqual(await rows("SELECT n FROM attic.box"), [[0]]);
+});
+
+onServer("a read's wait changes nothing that the session knows of its last statement", async (t) => {
+  const { participant } = await open();
+  const id = next();
+  const query = (text: string) => participant.perform(id, { text }, () => true);
+  await query(add(85));
+  t.like(await query("INSERT INTO x SELECT 85, '' FROM DUAL WHERE ROW_COUNT() = 1"), { rowCount: 1 });
+  await query("SELECT SQL_CALC_FOUND_ROWS id FROM account LIMIT 1");
+  t.like(await query("SELECT FOUND_ROWS() AS n FROM DUAL"), { rows: [{ n: 100 }] });
+  await query("INSERT IGNORE INTO x VALUES (85, '')");
+  t.like(await query("SELECT @@warning_count AS n FROM DUAL"), { rows: [{ n: 1 }] });
+  await participant.abort(id);
+});
+
+onServer(
+  "a plain read waits for another database's transaction only if it names that database",
+  async (t) => {
+    await rows("CREATE DATABASE IF NOT EXISTS staging");
+    const [writer, reader] = [await open(), await open(server.pool({ database: "staging" }))];
+    const [written, id] = [next(), next()];
+    const read = (text: string) => reader.participant.perform(id, { text }, () => true);
+    await writer.on(written).query(add(86));
+    await writer.participant.prepare(written, []);
+    await read("SELECT 1 FROM DUAL");
+    const waiting = read("SELECT money FROM test.account WHERE id = 86");
+    await sleep(50);
+    await writer.participant.commit(written);
+    t.like(await waiting, { rows: [{ money: 101 }] });
+    await reader.participant.abort(id);
+  },
+);
+
+onServer("a stored id without the database's tag is found and committed", async (t) => {
+  const id = next();
+  const { xid } = namesOf(databasePrefixOf("a", "untagged", "test"), id);
+  const session = await server.pool().getConnection();
+  for (const sql of [`XA START ${xid}`, add(87), `XA END ${xid}`, `XA PREPARE ${xid}`])
+    await session.query(sql);
+  session.destroy();
+  const { participant, found } = await open(pool, "untagged");
+  t.deepEqual(found, [id]);
+  await participant.commit(id);
+  t.is(await moneyOf(87), 101);
 });
 
 onServer("the check of an unknown table does not take the transaction's snapshot", async (t) => {

@@ -2,7 +2,7 @@
 import test from "ava";
 import { asPgPool, asPrismaAdapter, mysqlSession, postgres, postgresSession } from "../../src/index.ts";
 import { awaitEarlierCommits } from "../../src/participants/earlier-commits.ts";
-import { resultFor } from "../../src/participants/portable-query.ts";
+import { copyValues, resultFor } from "../../src/participants/portable-query.ts";
 import { statementsOf } from "../../src/participants/postgres/setting-changes.ts";
 import { checkQuery } from "../../src/participants/query.ts";
 import { accessOf } from "../../src/participants/statement-access.ts";
@@ -77,36 +77,56 @@ test("a statement reads plainly unless it writes or locks all that it reads", (t
   t.true(accessOf("SELECT 'a\\' FOR UPDATE' FROM `a` # FOR UPDATE", "mysql").readsPlainly);
 });
 
+const wire = (value) => JSON.parse(JSON.stringify(value));
+const bytes = Buffer.from("c0ffee", "hex");
+const user = () =>
+  Object.defineProperty({ name: "ann", password: "x" }, "toJSON", {
+    value() {
+      return { name: this.name };
+    },
+  });
+
+function sendWith(session, values) {
+  const echo = session(async (sent) => {
+    const operation = wire(sent);
+    return wire(resultFor(operation, { rows: [checkQuery(operation).values] }));
+  });
+  return echo.query("?", values).then(({ rows }) => rows[0]);
+}
+
 test("values and rows reach another node unchanged, or are refused", async (t) => {
-  const wire = (value) => JSON.parse(JSON.stringify(value));
-  const bytes = Buffer.from("c0ffee", "hex");
   for (const session of [postgresSession, mysqlSession]) {
-    const echo = session(async (sent) => {
-      const operation = wire(sent);
-      return wire(resultFor(operation, { rows: [checkQuery(operation).values] }));
-    });
-    const send = async (values) => (await echo.query("?", values)).rows[0];
-    for (const values of [
-      [bytes, 1n],
-      [[new Date(0)]],
-      { bytes },
-      [{ bytes }],
-      [Number.NaN, -1 / 0, undefined],
-    ])
-      t.deepEqual(await send(values), values);
-    t.deepEqual(await send([new Float32Array(2).subarray(1)]), [new Uint8Array(4)]);
-    t.deepEqual(
-      await send([
-        new (class {
-          at = new Date(0);
-        })(),
-      ]),
-      [{ at: new Date(0) }],
-    );
-    t.deepEqual(await send([{ a: 1, toPostgres: () => '{"a":1}' }]), [{ a: 1 }]);
-    for (const value of [{ toPostgres: () => "1" }, { toSqlString: () => "1" }, new URL("a:b"), new Set([1])])
-      await t.throwsAsync(send([value]), { message: /Convert it/ });
+    for (const values of [[bytes, 1n], [[new Date(0)]], [Number.NaN, -1 / 0, undefined]])
+      t.deepEqual(await sendWith(session, values), values);
+    for (const value of [new URL("a:b"), new Set([1])])
+      await t.throwsAsync(sendWith(session, [value]), { message: /Convert it/ });
   }
+});
+
+test("an object reaches a remote PostgreSQL as the text that pg would send", async (t) => {
+  const send = (values) => sendWith(postgresSession, values);
+  t.deepEqual(await send([new Float32Array(2).subarray(1)]), [new Uint8Array(4)]);
+  t.deepEqual(await send([{ by: user() }, { toPostgres: () => "1" }]), ['{"by":{"name":"ann"}}', "1"]);
+  await t.throwsAsync(send([{ toPostgres: (prepare) => prepare(new Date(0)) }]), { message: /Convert it/ });
+});
+
+test("an object reaches a remote MySQL as its fields, unless it has a conversion", async (t) => {
+  class Row {
+    at = new Date(0);
+  }
+  class Id {
+    toString() {
+      return "7";
+    }
+  }
+  t.deepEqual(await sendWith(mysqlSession, { bytes, row: new Row() }), { bytes, row: { at: new Date(0) } });
+  for (const value of [{ toSqlString: () => "1" }, new Id()])
+    for (const values of [[value], [{ value, bytes }]])
+      await t.throwsAsync(sendWith(mysqlSession, values), { message: /Convert it/ });
+});
+
+test("the copy of a value keeps its hidden toJSON", (t) => {
+  t.is(JSON.stringify(copyValues([user()])), '[{"name":"ann"}]');
 });
 
 test("a query keeps the values of its call", async (t) => {

@@ -1,6 +1,6 @@
 import type { TransactionId } from "../../core/transaction-id.ts";
 import { ConflictError, EndedError } from "../../errors.ts";
-import { withBeforeVote } from "../../participants/before-vote.ts";
+import { type BeforeVote, withBeforeVote } from "../../participants/before-vote.ts";
 import type { Target } from "../../participants/participant.ts";
 import {
   type RunningTransaction,
@@ -87,6 +87,7 @@ export class ReplayedWork<Result> {
       if (this.#hasEnded) this.#controller.abort(new EndedError(this.#latest!.id));
       return this.#controller.signal;
     };
+    const beforeVote: BeforeVote = (check) => this.#latest!.beforeVote(check);
     const transaction: Transaction = {
       get id() {
         return id();
@@ -97,10 +98,7 @@ export class ReplayedWork<Result> {
       on: (target) =>
         sessionOf(
           target,
-          withBeforeVote(
-            (operation) => this.#perform(target, operation),
-            (check) => this.#latest!.beforeVote(check),
-          ),
+          withBeforeVote((operation) => this.#perform(target, operation), beforeVote),
         ),
     };
     const result = await this.#work(transaction);

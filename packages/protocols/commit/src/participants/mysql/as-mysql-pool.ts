@@ -66,10 +66,10 @@ function send(perform: Perform, first: string | Config, given: unknown[] | undef
   const { sql, values, ...options }: Config = typeof first === "string" ? { sql: first } : first;
   const query = { text: sql, values: given ?? values, options };
   const { typeCast } = options;
-  if (typeof typeCast !== "function") return sendDriverQuery(perform, query);
+  if (typeof typeCast !== "function") return sendDriverQuery(perform, "mysql", query);
   // A visible function would prevent a replay. The replay still compares what the function returns.
   Object.defineProperty(options, "typeCast", { enumerable: false });
-  return sendDriverQuery(perform, query, () => ({
+  return sendDriverQuery(perform, "mysql", query, () => ({
     ...query,
     options: { ...options, textTypes: textTypesOf(typeCast) },
   }));

@@ -5,7 +5,7 @@ import type { PeerBranch, PeerBranches } from "../takeover/takeover.ts";
 import type { MysqlConnection } from "./mysql-pool.ts";
 import { poolLike } from "./mysql-view.ts";
 import { XaServer } from "./xa-server.ts";
-import { databasePrefixOf, namesOf } from "./xid.ts";
+import { databasePrefixOf, namesOf, taggedPrefixOf } from "./xid.ts";
 
 interface Place {
   readonly node: NodeId;
@@ -23,11 +23,23 @@ export function peersAmong(
     const [, prefix = "", transaction = ""] = /^(\w+:)([\w.:-]+)$/.exec(name) ?? [];
     const coordinator = originOf(transaction)?.node;
     if (coordinator === undefined) return [];
-    const owner = [coordinator, ...voters].find(
-      (one) => databasePrefixOf(one, participant, database) === prefix,
+    const owner = [coordinator, ...voters].find((one) =>
+      [taggedPrefixOf, databasePrefixOf].some((of) => of(one, participant, database) === prefix),
     );
     return owner === undefined || owner === node ? [] : { prefix, owner, transaction };
   });
+}
+
+export function serverWithSpare(
+  participant: string,
+  pool: Connections<MysqlConnection>,
+  clock: Host["clock"],
+): XaServer {
+  const connections = withSpare(pool, clock, async (model) => {
+    const connection = await poolLike(model).getConnection();
+    return Object.assign(connection, { release: () => connection.destroy() });
+  });
+  return new XaServer(participant, connections, clock);
 }
 
 export function mysqlPeers(
@@ -36,11 +48,7 @@ export function mysqlPeers(
   pool: Connections<MysqlConnection>,
   voters: () => readonly NodeId[],
 ): PeerBranches {
-  const connections = withSpare(pool, clock, async (model) => {
-    const connection = await poolLike(model).getConnection();
-    return Object.assign(connection, { release: () => connection.destroy() });
-  });
-  const server = new XaServer(participant, connections, clock);
+  const server = serverWithSpare(participant, pool, clock);
   let database: string | undefined;
   const list = async (): Promise<ReturnType<typeof peersAmong>> => {
     database ??= await server.database();

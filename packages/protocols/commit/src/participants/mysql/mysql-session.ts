@@ -23,7 +23,7 @@ export class PerformingMysqlSession implements MysqlSession {
 
   constructor(perform: Perform) {
     this.perform = perform;
-    this.query = (text, values) => sendQuery(perform, text, values);
+    this.query = (text, values) => sendQuery(perform, "mysql", text, values);
   }
 }
 

@@ -16,14 +16,15 @@ import { accessOf } from "../statement-access.ts";
 import { deploymentRule, type PeerBranches, type SharesDatabase } from "../takeover/takeover.ts";
 import type { ReportsWaits, Spans, Waits, WaitsRequest } from "../waits.ts";
 import { mysqlOptionsOf, plainMysqlResult } from "./as-mysql-pool.ts";
-import { mysqlPeers, peersAmong } from "./mysql-peers.ts";
-import type { MysqlCallbackPool, MysqlConnection, MysqlPool } from "./mysql-pool.ts";
+import { mysqlPeers, peersAmong, serverWithSpare } from "./mysql-peers.ts";
+import type { Ask, MysqlCallbackPool, MysqlConnection, MysqlPool } from "./mysql-pool.ts";
 import { type MysqlSession, mysqlSession } from "./mysql-session.ts";
 import { mysqlView } from "./mysql-view.ts";
+import { namedDatabases } from "./named-databases.ts";
 import { TableEngines } from "./table-engines.ts";
 import { XaBranch } from "./xa-branch.ts";
-import { isReplica, XaServer } from "./xa-server.ts";
-import { databasePrefixOf, namesOf, prefixOf, sessionLock } from "./xid.ts";
+import { isReplica, type XaServer } from "./xa-server.ts";
+import { databasePrefixOf, namesOf, prefixOf, sessionLock, taggedPrefixOf } from "./xid.ts";
 
 export interface MysqlOptions {
   /** The participant's name on its node: 1 to 64 characters of `[A-Za-z0-9._-]`. Must never change for a database. */
@@ -59,6 +60,10 @@ const table: OptionTable<MysqlOptions> = {
 
 /** A server can become a replica while a transaction is prepared. Asking costs a round trip, so a quick decision does not ask. */
 const switchoverMsMin = 250;
+
+/** Any statement on the session would replace what these read. `LAST_INSERT_ID()` lasts. */
+const readsLastResult =
+  /\b(?:(?:ROW_COUNT|FOUND_ROWS)\s*\(|(?:warning_count|error_count|DIAGNOSTICS|WARNINGS|ERRORS)\b(?<=(?:@@|session\.|local\.|(?:GET|CURRENT|SHOW|\))\s{1,9})\w+))/i;
 
 /** Makes a MySQL or MariaDB database a participant. The server stores prepared transactions (`XA PREPARE`). */
 export function mysql(options: MysqlOptions): Participant<MysqlSession> {
@@ -111,7 +116,7 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits, SharesDatabase {
 
   recover(host: ParticipantHost): Promise<readonly PreparedTransaction[]> {
     this.#host = host;
-    this.#server ??= new XaServer(this.name, this.connections, host.clock);
+    this.#server ??= serverWithSpare(this.name, this.connections, host.clock);
     this.#schedule ??= new RecoverySchedule(host.clock);
     const server = this.#server;
     return this.#schedule.search(async (isFirst) => {
@@ -121,7 +126,10 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits, SharesDatabase {
       const refusal = await server.outside((ask) => this.#engines.refresh(ask, this.#database));
       // The start is not refused, so that prepared transactions can end.
       if (isFirst && refusal !== undefined) host.warn(refusal);
-      const others = names.filter((name) => !name.startsWith(prefix) && !name.startsWith(this.#serverPrefix));
+      const own = new Set([prefix, this.#untaggedPrefix]);
+      const others = names.filter(
+        (name) => ![...own, this.#serverPrefix].some((one) => name.startsWith(one)),
+      );
       this.#schedule!.sawOthers(
         host,
         this.name,
@@ -129,7 +137,7 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits, SharesDatabase {
       );
       const place = { node: host.id, participant: this.name, database: this.#database };
       this.#schedule!.sawPeers(host, this.name, peersAmong(others, place));
-      return [...idsOf(names, prefix), ...(await this.#withoutDatabase(names, host))];
+      return [...[...own].flatMap((one) => idsOf(names, one)), ...(await this.#withoutDatabase(names, host))];
     });
   }
 
@@ -141,8 +149,12 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits, SharesDatabase {
   async #ownPrefix(): Promise<string> {
     if (this.#prefix !== "") return this.#prefix;
     this.#database = await this.#server!.database();
-    this.#prefix = databasePrefixOf(this.#host!.id, this.name, this.#database);
+    this.#prefix = taggedPrefixOf(this.#host!.id, this.name, this.#database);
     return this.#prefix;
+  }
+
+  get #untaggedPrefix(): string {
+    return databasePrefixOf(this.#host!.id, this.name, this.#database);
   }
 
   get #serverPrefix(): string {
@@ -194,12 +206,17 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits, SharesDatabase {
     const { id } = claim;
     const begin = (): XaBranch => new XaBranch(this.connections, claim, namesOf(this.#prefix, id), text);
     const branch = getOrCreate(this.#branches, id, begin);
-    const { readsPlainly, mayLock } = accessOf(text, "mysql");
+    const { readsPlainly, mayLock, mayWrite } = accessOf(text, "mysql");
     const waits = readsPlainly && claim.spans();
     branch.mayLock ||= mayLock;
-    return branch.query(text, values, options, async (ask) => {
-      if (mayLock) await this.#engines.check(ask, text);
-      if (waits) await branch.awaitEarlierCommits(this.#server!, this.#host, ask);
+    const server = this.#server!;
+    const outside: Ask = (sql) => server.outside((ask) => ask(sql));
+    return branch.query(text, values, options, async (own) => {
+      const ask = readsLastResult.test(text) ? outside : own;
+      const named = mayLock || waits ? namedDatabases(text, values) : [];
+      if (mayWrite || (mayLock && this.#engines.callsStoredFunction(text)))
+        await this.#engines.check(ask, outside, text, named);
+      if (waits) await branch.awaitEarlierCommits(server, this.#host, ask, [this.#database, ...named]);
     });
   }
 
@@ -248,7 +265,8 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits, SharesDatabase {
       this.#schedule!.searchSoon();
       if (branch !== undefined && branch.preparedAt === undefined) await this.#server!.end(branch.names);
       else await this.#server!.finish(namesOf(await this.#ownPrefix(), id), verb);
-      if (branch === undefined) await this.#server!.finish(namesOf(this.#serverPrefix, id), verb);
+      for (const stored of branch === undefined ? [this.#untaggedPrefix, this.#serverPrefix] : [])
+        await this.#server!.finish(namesOf(stored, id), verb);
     }
     this.#forget(id);
   }

@@ -1,5 +1,7 @@
 import { OptionError } from "@coterie/host";
+import { textOf, tokensOf } from "../sql-tokens.ts";
 import { type Ask, errorNumberOf } from "./mysql-pool.ts";
+import { namedDatabases } from "./named-databases.ts";
 
 const target =
   /^(?:\s|\/\*[\s\S]*?\*\/|(?:#|--\s).*\n)*(?:INSERT|REPLACE|UPDATE|DELETE)(?:\s+(?:LOW_PRIORITY|HIGH_PRIORITY|DELAYED|QUICK|IGNORE|INTO|FROM)\b)*\s*(?:(`[^`]+`|[\w$]+)\s*\.\s*)?(`[^`]+`|[\w$]+)/i;
@@ -7,64 +9,135 @@ const safeMax = 65_536;
 /** The name is an alias, or the database or table is missing or hidden from this user. */
 const notShown: readonly unknown[] = [1044, 1049, 1109, 1142, 1146];
 
+const systemDatabases: readonly string[] = ["information_schema", "mysql", "performance_schema", "sys"];
+
+type Table = readonly [database: string, name: string];
+
+/** A server without its system tables has no list of routines. */
+const shown = (ask: Ask, sql: string): ReturnType<Ask> =>
+  ask(sql).catch((error: unknown) => (notShown.includes(errorNumberOf(error)) ? [] : Promise.reject(error)));
+
+/** Means the same in every `sql_mode`. */
+const literal = (text: string): string =>
+  `_utf8mb4 X'${Array.from(new TextEncoder().encode(text), (byte) => byte.toString(16).padStart(2, "0")).join("")}'`;
+
 /**
  * Knows the tables whose engine cannot roll back, such as MyISAM. A trigger, a view or a function can write any table, so one such
- * table in the pool's database stops all writes. Tables of other databases are named `database.table`.
+ * table stops all writes that reach its database. A statement reaches the pool's database, those that it names, and those that
+ * their triggers, views and routines name.
  */
 export class TableEngines {
   readonly #participant: string;
   readonly #accepted: ReadonlySet<string>;
   #database = "";
+  #databases: readonly string[] = [];
+  #functions: ReadonlySet<string> = new Set();
   #unsafeEngines: readonly unknown[] = [];
   #safe: Set<string> = new Set();
-  /** Only tables of the pool's database. */
-  #unsafe: Set<string> = new Set();
+  /** For each database that a statement has used, the tables in all databases that it reaches. */
+  readonly #unsafe: Map<string, Set<Table>> = new Map();
 
   constructor(participant: string, accepted: readonly string[]) {
     this.#participant = participant;
     this.#accepted = new Set(accepted);
   }
 
-  /** Lists the tables of the pool's database, outside a transaction. Returns the text of the refusal, if there is one. */
+  /** Lists the tables, outside a transaction. Returns the text of the refusal of all writes, if there is one. */
   async refresh(ask: Ask, database: string): Promise<string | undefined> {
+    const list = async (sql: string): Promise<string[]> =>
+      (await shown(ask, `SELECT ${sql}`)).flat() as string[];
     this.#database = database;
-    this.#unsafeEngines = (await ask("SELECT engine FROM information_schema.engines WHERE xa = 'NO'")).flat();
-    const tables = await ask(
-      "SELECT table_name, engine FROM information_schema.tables WHERE table_schema = DATABASE()",
+    this.#unsafeEngines = await list("engine FROM information_schema.engines WHERE xa = 'NO'");
+    this.#databases = (await list("schema_name FROM information_schema.schemata")).filter(
+      (one) => !systemDatabases.includes(one),
     );
-    [this.#safe, this.#unsafe] = [new Set(), new Set()];
-    for (const [name, engine] of tables)
-      (this.#unsafeEngines.includes(engine) && !this.#accepted.has(name!) ? this.#unsafe : this.#safe).add(
-        name!,
-      );
-    return this.#unsafe.size > 0 ? this.#refusal([...this.#unsafe]) : undefined;
+    this.#functions = new Set(
+      await list("LOWER(routine_name) FROM information_schema.routines WHERE routine_schema = DATABASE()"),
+    );
+    this.#safe = new Set();
+    for (const one of new Set([database, ...this.#unsafe.keys()])) await this.#load(ask, one);
+    const unsafe = [...this.#unsafe.get(database)!].map((table) => this.#nameOf(table));
+    return unsafe.length > 0 ? this.#refusal(unsafe) : undefined;
   }
 
-  /** Throws `OptionError` if the changes of a statement that may write could outlast an abort. Asks only about unknown tables. */
-  async check(ask: Ask, sql: string): Promise<void> {
-    // The operator may have converted the tables since the last refusal.
-    for (const table of this.#unsafe) {
-      if (await this.#isUnsafe(ask, [table])) throw new OptionError(this.#refusal([table, ...this.#unsafe]));
-      this.#unsafe.delete(table);
+  async #load(ask: Ask, first: string): Promise<Set<Table>> {
+    const [reached, unsafe] = [new Set([first]), new Set<Table>()];
+    for (const database of reached) {
+      const from = (kind: string, column: string): string =>
+        `FROM information_schema.${kind} WHERE ${column}_schema = ${literal(database)}`;
+      for (const [table, engine] of await ask(`SELECT table_name, engine ${from("tables", "table")}`)) {
+        const name = this.#nameOf([database, table!]);
+        if (this.#unsafeEngines.includes(engine) && !this.#accepted.has(name)) unsafe.add([database, table!]);
+        else this.#safe.add(name);
+      }
+      for (const definitions of [
+        `action_statement ${from("triggers", "event_object")}`,
+        `view_definition ${from("views", "table")}`,
+        `routine_definition ${from("routines", "routine")}`,
+      ])
+        for (const [text] of await shown(ask, `SELECT ${definitions}`))
+          for (const other of this.#among(namedDatabases(text ?? ""))) reached.add(other);
     }
-    const [, database, table] = (target.exec(sql) ?? []).map((name) => name?.replaceAll("`", ""));
-    if (table === undefined) return;
-    const path = database === undefined || database === this.#database ? [table] : [database, table];
-    const name = path.join(".");
+    this.#unsafe.set(first, unsafe);
+    return unsafe;
+  }
+
+  #among(named: readonly string[]): string[] {
+    return named.length === 0 ? [] : this.#databases.filter((one) => named.includes(one.toLowerCase()));
+  }
+
+  #nameOf([database, name]: Table): string {
+    return database === this.#database ? name : `${database}.${name}`;
+  }
+
+  /** The server's own functions write no table. */
+  callsStoredFunction(sql: string): boolean {
+    return tokensOf(sql, "mysql").some(
+      (token, at, all) =>
+        all[at + 1] === "(" && (all[at - 1] === "." || this.#functions.has(textOf(token).toLowerCase())),
+    );
+  }
+
+  /**
+   * Throws `OptionError` if the changes of a statement that may write could outlast an abort. Asks only about unknown tables.
+   * `outside` uses another connection: in MySQL, a query of `information_schema` would take the snapshot before the locks.
+   */
+  async check(ask: Ask, outside: Ask, sql: string, named: readonly string[]): Promise<void> {
+    for (const database of [this.#database, ...this.#among(named)]) {
+      const unsafe = this.#unsafe.get(database) ?? (await this.#load(outside, database));
+      // The operator may have converted the tables since the last refusal.
+      for (const table of unsafe) {
+        if (await this.#isUnsafe(ask, outside, table))
+          throw new OptionError(this.#refusal([table, ...unsafe].map((one) => this.#nameOf(one))));
+        unsafe.delete(table);
+      }
+    }
+    const [, database = this.#database, table] = (target.exec(sql) ?? []).map((name) =>
+      name?.replaceAll("`", ""),
+    );
+    if (table === undefined || database === "") return;
+    const name = this.#nameOf([database, table]);
     if (this.#safe.has(name) || this.#accepted.has(name)) return;
-    if (await this.#isUnsafe(ask, path)) throw new OptionError(this.#refusal([name]));
+    if (await this.#isUnsafe(ask, outside, [database, table])) throw new OptionError(this.#refusal([name]));
     if (this.#safe.size >= safeMax) this.#safe.clear();
     this.#safe.add(name);
   }
 
-  /** In MySQL, a query of `information_schema` would take the transaction's snapshot before its locks. */
-  async #isUnsafe(ask: Ask, path: readonly string[]): Promise<boolean> {
-    const quoted = path.map((name) => `\`${name.replaceAll("`", "``")}\``).join(".");
+  async #isUnsafe(ask: Ask, outside: Ask, table: Table): Promise<boolean> {
+    const quoted = table.map((name) => `\`${name.replaceAll("`", "``")}\``).join(".");
     try {
       const definition = (await ask(`SHOW CREATE TABLE ${quoted}`))[0]?.[1] ?? "";
-      return this.#unsafeEngines.includes(
-        /^CREATE TABLE [\s\S]*?\n\) [^\n]*?ENGINE=(\w+)/.exec(definition)?.[1],
-      );
+      if (!definition.startsWith("CREATE TABLE ")) return false;
+      const [database, name] = table.map(literal);
+      // Some values of `sql_mode`, such as ANSI, hide the engine.
+      const engine =
+        /\n\) [^\n]*?ENGINE=(\w+)/.exec(definition)?.[1] ??
+        (
+          await outside(
+            `SELECT engine FROM information_schema.tables WHERE table_schema = ${database} AND table_name = ${name}`,
+          )
+        )[0]?.[0];
+      return this.#unsafeEngines.includes(engine);
     } catch (error) {
       if (notShown.includes(errorNumberOf(error))) return false;
       throw error;

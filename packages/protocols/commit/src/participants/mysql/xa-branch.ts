@@ -14,7 +14,7 @@ import {
   run,
 } from "./mysql-pool.ts";
 import { listPrepared } from "./xa-server.ts";
-import { type Names, sessionLock } from "./xid.ts";
+import { mayBelongTo, type Names, sessionLock } from "./xid.ts";
 
 /** The statement was not sent, so the connection is still usable. */
 class Refusal extends Error {}
@@ -142,10 +142,13 @@ export class XaBranch {
     server: DatabaseServer,
     host: ParticipantHost | undefined,
     ask: Ask,
+    databases: readonly string[],
   ): Promise<void> {
-    await awaitEarlierCommits(server, host, this.#claim, async () =>
-      (await listPrepared(ask)).map((name) => ({ name, transaction: name.slice(name.indexOf(":") + 1) })),
-    );
+    await awaitEarlierCommits(server, host, this.#claim, async () => {
+      if (this.#released || this.isAborted) throw new Refusal("The transaction has ended.");
+      const names = (await listPrepared(ask)).filter((name) => mayBelongTo(name, databases));
+      return names.map((name) => ({ name, transaction: name.slice(name.indexOf(":") + 1) }));
+    });
   }
 
   /** Asks the server, because a SELECT can call a function that writes. */

@@ -18,7 +18,22 @@ export interface Names {
   readonly lock: string;
 }
 
-/** Returns the prefix of a participant's XA ids. It is a hash, because the names and a transaction id could be too long. */
+/** Returns the prefix of a participant's XA ids. It has hashes, because the names and a transaction id could be too long. */
+export function taggedPrefixOf(node: string, participant: string, database: string): string {
+  const prefix = databasePrefixOf(node, participant, database);
+  return database === "" ? prefix : `${prefix.slice(0, -1)}_${tagOf(database)}:`;
+}
+
+/** Lets other participants see the database of a branch. A collision only makes a read wait. */
+const tagOf = (database: string): string => hash(database.toLowerCase()).slice(-6);
+
+/** Returns whether an XA id may be that of a participant with one of these databases. */
+export function mayBelongTo(name: string, databases: readonly string[]): boolean {
+  const tag = /^[a-z\d]+_(\w+):/.exec(name)?.[1];
+  return tag === undefined || databases.some((one) => one === "" || tagOf(one) === tag);
+}
+
+/** Returns the prefix of stored ids without a tag. */
 export function databasePrefixOf(node: string, participant: string, database: string): string {
   return `${hash(`${node}:${participant}:${database}`)}:`;
 }

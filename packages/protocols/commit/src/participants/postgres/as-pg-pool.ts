@@ -12,6 +12,7 @@ import {
 import { notSettings } from "../not-settings.ts";
 import type { Perform } from "../participant.ts";
 import { refusingPrisma8 } from "../prisma/refuse-prisma-8.ts";
+import { makeIntervalsPlain } from "./intervals.ts";
 import type { PostgresPool, PostgresResult } from "./postgres-pool.ts";
 import { PerformingPostgresSession, type PostgresSession } from "./postgres-session.ts";
 
@@ -64,7 +65,7 @@ export function asPgPool<Pool extends object = PostgresPool>(session: PostgresSe
 
 /** A query's own parsers cannot be sent to another node, so the participant returns text, and they run here. */
 async function send(perform: Perform, { text, values, types, ...options }: Config): Promise<unknown> {
-  const result = await sendDriverQuery(perform, {
+  const result = await sendDriverQuery(perform, "postgres", {
     text,
     values,
     options: { ...options, unparsed: Boolean(types) },
@@ -95,13 +96,4 @@ export function plainPgResult(results: readonly PostgresResult[], isRemote: bool
     return { command, rowCount, rows, fields: fields.map((field) => ({ ...field })) };
   });
   return plain.length === 1 ? plain[0] : plain;
-}
-
-export function makeIntervalsPlain(rows: PostgresResult["rows"]): void {
-  for (const row of rows) for (const key of Object.keys(row)) row[key] = plainIntervals(row[key]);
-}
-
-function plainIntervals(value: object | null): unknown {
-  if (Array.isArray(value)) return value.map(plainIntervals);
-  return value?.constructor?.name === "PostgresInterval" ? { ...value } : value;
 }

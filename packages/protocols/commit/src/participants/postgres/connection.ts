@@ -3,6 +3,7 @@ import type { ConnectionQueue } from "../connection-queue.ts";
 import { type DatabaseServer, ignore } from "../database-server.ts";
 import type { DriverQuery } from "../driver-query.ts";
 import { awaitEarlierCommits } from "../earlier-commits.ts";
+import { locksExplicitly } from "../explicit-locks.ts";
 import type { ParticipantHost } from "../participant.ts";
 import type { Claim } from "../pool-observer.ts";
 import { accessOf } from "../statement-access.ts";
@@ -52,6 +53,8 @@ export class Connection {
   prepareSent = false;
   /** Undefined until the transaction has begun. */
   backend: Backend | undefined;
+  /** How many of the transaction's `explicitLocks` were taken here. */
+  #explicitLocks = 0;
   readonly #pool: ConnectionQueue<PostgresClient>;
   readonly #claim: Claim;
   readonly #localSettings: LocalSettings = new LocalSettings();
@@ -112,12 +115,18 @@ export class Connection {
   perform(
     server: DatabaseServer,
     host: ParticipantHost | undefined,
-    { text, values, options, inner }: DriverQuery,
+    { text, values, options, inner, explicitLocks = 0 }: DriverQuery,
     spans: boolean,
   ): Promise<PostgresResult> {
     const statements = statementsOf(text, values);
     const changes = statements.flatMap((one) => one.changes);
-    const waits = spans && accessOf(text, "postgres").readsPlainly;
+    const locks = locksExplicitly(text);
+    // A statement that writes or locks does not see the rows that a prepared transaction adds to its WHERE.
+    const isUnderLock = !locks && explicitLocks > this.#explicitLocks;
+    if (locks) this.#explicitLocks++;
+    const access = spans ? accessOf(text, "postgres") : undefined;
+    const waits = access?.readsPlainly || (isUnderLock && access?.mayLock);
+    const sets = statements.some(({ onlySets }) => onlySets);
     return this.#inTurn(async (client) => {
       const ask: Ask = (own, given) => {
         if (this.#released || this.isAborted) throw new Refusal("The transaction has ended.");
@@ -128,7 +137,7 @@ export class Connection {
         return ask(own, given);
       };
       await this.#localSettings.before(askAndRecord, inner, changes);
-      if (waits) await this.#awaitEarlierCommits(server, host, ask);
+      if (waits) await this.#awaitEarlierCommits(server, host, ask, sets);
       const copied = values && [...values];
       if (statements.every(({ onlySets }) => onlySets)) this.#preamble?.push([text, copied]);
       else this.#preamble = undefined;
@@ -141,6 +150,7 @@ export class Connection {
     server: DatabaseServer,
     host: ParticipantHost | undefined,
     ask: Ask,
+    sets: boolean,
   ): Promise<void> {
     let level = "";
     await awaitEarlierCommits(server, host, this.#claim, async () => {
@@ -150,8 +160,8 @@ export class Connection {
       return names.map((name) => ({ name, transaction: name.split(":").slice(3).join(":") }));
     });
     // At these levels, the first query takes the snapshot for all others. Even without a wait, a branch can commit
-    // between that snapshot and the list.
-    if (this.#preamble === undefined || !/repeatable|serializable/.test(level)) return;
+    // between that snapshot and the list. A text that `sets` may choose the level, which no query must precede.
+    if (this.#preamble === undefined || !(sets || /repeatable|serializable/.test(level))) return;
     for (const [text, values] of [["ROLLBACK; BEGIN"], ...this.#preamble] as const) await ask(text, values);
   }
 

@@ -6,6 +6,9 @@ import type { SettingChange } from "./setting-changes.ts";
 /** In the order of their first change. Null for a setting that the server does not know yet. */
 type Values = Map<string, string | null>;
 
+const deferredTriggers =
+  "SELECT tgname FROM pg_catalog.pg_trigger WHERE tgdeferrable AND NOT tgisinternal AND tgenabled <> 'D'";
+
 const isRole = (name: string): boolean => name === "role" || name === "session_authorization";
 
 /**
@@ -18,6 +21,7 @@ export class LocalSettings {
   /** The values that its local settings have replaced. */
   #replaced: Values = new Map();
   readonly #suspended: Map<number, Values> = new Map();
+  #hasDeferredTriggers: boolean | undefined;
 
   /** Call it before each query, in their order. Throws `OptionError` if a change could not be undone. */
   async before(ask: Ask, inner: number | undefined, changes: readonly SettingChange[]): Promise<void> {
@@ -34,10 +38,25 @@ export class LocalSettings {
     // A change of the session's user also resets the role.
     const names = local.flatMap((name) => (isRole(name) ? ["role", name] : name));
     const unsaved = [...new Set(names)].filter((name) => !this.#replaced.has(name));
+    if (unsaved.length > 0) await this.#refuseDeferredTriggers(ask);
     for (const [name, value] of await read(ask, unsaved)) this.#replaced.set(name, value);
   }
 
+  /** A deferred trigger runs at the vote, with the settings of that moment. The locks show the tables that were written. */
+  async #refuseDeferredTriggers(ask: Ask): Promise<void> {
+    this.#hasDeferredTriggers ??= (await ask(`${deferredTriggers} LIMIT 1`)).rows.length > 0;
+    if (!this.#hasDeferredTriggers) return;
+    const written =
+      "SELECT relation FROM pg_catalog.pg_locks WHERE pid = pg_backend_pid() AND mode = 'RowExclusiveLock'";
+    const [pending] = (await ask(`${deferredTriggers} AND tgrelid IN (${written}) LIMIT 1`)).rows;
+    if (pending !== undefined)
+      throw new OptionError(
+        `The deferred trigger ${pending.tgname} would run with other settings than its write, because a $transaction of Prisma has local settings. Set them outside $transaction, for the whole transaction.`,
+      );
+  }
+
   async #switchTo(ask: Ask, inner: number | undefined): Promise<void> {
+    if (this.#replaced.size > 0 || this.#suspended.has(inner!)) await this.#refuseDeferredTriggers(ask);
     if (this.#replaced.size > 0) {
       this.#suspended.set(this.#current!, await read(ask, [...this.#replaced.keys()]));
       // Backwards, because a role may be needed to undo what was set with it.

@@ -1,4 +1,4 @@
-import type { Host } from "@coterie/host";
+import type { Host, NodeId } from "@coterie/host";
 import { originOf } from "../../core/transaction-id.ts";
 import { ignore } from "../database-server.ts";
 import { type Connections, withSpare } from "../takeover/spare-connections.ts";
@@ -25,18 +25,21 @@ export function peersAmong(
 }
 
 /** `options` are those of the pool, unless it is wrapped. */
-export function postgresPeers(
-  { id, clock }: Pick<Host, "id" | "clock">,
+export function serverWithSpare(
   name: string,
   pool: Connections<PostgresClient>,
+  clock: Host["clock"],
   options: object | undefined,
-): PeerBranches {
+): Server {
   const connections = withSpare(pool, clock, async (model) => {
     const client = clientLike(model, options);
     await client.connect();
     return Object.assign(client, { release: () => void client.end().catch(ignore) });
   });
-  const server = new Server(name, connections, clock);
+  return new Server(name, connections, clock);
+}
+
+export function postgresPeers(id: NodeId, name: string, server: Server): PeerBranches {
   const list = async (): Promise<ReturnType<typeof peersAmong>> =>
     peersAmong(
       (await server.search(listPrepared, [], ignore)).rows.map(({ gid }) => gid),

@@ -24,7 +24,7 @@ export class PerformingPostgresSession implements PostgresSession {
 
   constructor(perform: Perform) {
     this.perform = perform;
-    this.query = (text, values) => sendQuery(perform, text, values);
+    this.query = (text, values) => sendQuery(perform, "postgres", text, values);
   }
 }
 

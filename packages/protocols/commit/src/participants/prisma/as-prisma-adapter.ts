@@ -137,7 +137,7 @@ class SharedConnection {
     const query = { text: sql, values, options: { rowMode: "array", unparsed: true }, inner };
     try {
       // A text with several statements has a list of results.
-      return [await sendDriverQuery(this.#perform, query)].flat().at(-1) as TextResult;
+      return [await sendDriverQuery(this.#perform, "postgres", query)].flat().at(-1) as TextResult;
     } catch (error) {
       this.#hasEnded ||= error instanceof EndedError;
       throw prismaErrorOf(error);

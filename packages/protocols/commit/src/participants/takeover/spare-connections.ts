@@ -13,16 +13,18 @@ const poolMs = 500;
 
 /**
  * Takes connections from the pool, or opens one beside it if the pool has none. All of the pool's connections may be waiting for
- * the locks that a takeover would free. `connectLike` copies a pooled connection's settings; `release` must close its result.
+ * a prepared transaction that the caller would end. Only one spare is open at a time. `connectLike` copies a pooled connection's settings; `release` must close its result.
  */
 export function withSpare<Connection extends { release(): void }>(
   pool: Connections<Connection>,
   clock: Host["clock"],
   connectLike: (model: Connection) => Promise<Connection>,
 ): Connections<Connection> {
-  const spares = new WeakSet<Connection>();
+  /** Ends the turn of each spare. */
+  const spares = new WeakMap<Connection, () => void>();
+  let lastTurn: Promise<void> = Promise.resolve();
   let model: Connection | undefined;
-  /** A takeover needs several connections in a row, and waits for the pool only once. */
+  /** A caller may need several connections in a row, and waits for the pool only once. */
   let exhaustedUntil = Number.NEGATIVE_INFINITY;
   return {
     async first() {
@@ -32,16 +34,25 @@ export function withSpare<Connection extends { release(): void }>(
       const connection = await within(clock, pooled, { timeoutMs }, ignore).catch(ignore);
       if (connection !== undefined) return connection;
       exhaustedUntil = clock.now() + poolMs;
+      const [before, turn] = [lastTurn, Promise.withResolvers<void>()];
+      lastTurn = turn.promise;
+      let isServed = false;
       // A wrapped pool may hide its settings, and the server may be at its limit.
-      const spare = await connectLike(model).catch(ignore);
-      if (spare === undefined) return pooled;
+      const opened = before.then(() => (isServed ? undefined : connectLike(model!))).catch(ignore);
+      const spare = await Promise.race([opened, pooled.then(ignore, () => opened)]);
+      if (!spare) {
+        isServed = true;
+        void opened.then((late) => late?.release()).then(turn.resolve, turn.resolve);
+        return pooled;
+      }
       pooled.then((late) => pool.giveBack(late, true), ignore);
-      spares.add(spare);
+      spares.set(spare, turn.resolve);
       return spare;
     },
     giveBack(connection, isReusable) {
-      if (!spares.has(connection)) pool.giveBack(connection, isReusable);
-      else if (isReusable) connection.release();
+      if (!spares.has(connection)) return pool.giveBack(connection, isReusable);
+      if (isReusable) connection.release();
+      spares.get(connection)!();
     },
   };
 }

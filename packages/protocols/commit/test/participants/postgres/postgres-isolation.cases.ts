@@ -4,7 +4,7 @@ import { createHost } from "@coterie/host";
 import { needs, temporaryFolder, until } from "@coterie/test-support";
 import { postgresPrograms, sharedServers } from "@coterie/test-support/postgres-server";
 import test from "ava";
-import { asPrismaAdapter, createCoordinator, postgres } from "../../../src/index.ts";
+import { asPgPool, asPrismaAdapter, createCoordinator, postgres } from "../../../src/index.ts";
 import { diskHost } from "../../support/disk-host.ts";
 import { id } from "../../support/virtual-time.ts";
 
@@ -78,6 +78,8 @@ onPostgres("a transaction without changes keeps its locks until the decision", a
   for (const text of ["SELECT pg_advisory_xact_lock(7)", "LOCK tally IN EXCLUSIVE MODE"]) {
     await on(1).query(text);
     t.deepEqual([await participant.prepare(id(1), []), await isLocked()], ["yes", true]);
+    // The lock must outlast its connection.
+    t.is((await admin.query("SELECT FROM pg_prepared_xacts")).rowCount, 1);
     await participant.commit(id(1));
     t.false(await isLocked());
   }
@@ -142,4 +144,95 @@ onPostgres("only a $transaction's own statements see its local settings and role
   const computed = (await begin()).executeRaw({ sql: "SELECT set_config('app.' || 'b', 'on', true)" });
   await t.throwsAsync(computed, { message: /computed name/ });
   await participant.abort(id(1));
+});
+
+onPostgres("a text can set the isolation level before its plain read", async (t) => {
+  const { participant, on } = await open(t);
+  t.is((await on(1).query(`SET TRANSACTION ISOLATION LEVEL SERIALIZABLE; ${read}`)).rowCount, 1);
+  await participant.abort(id(1));
+});
+
+onPostgres(
+  "under an explicit lock elsewhere, FOR UPDATE waits for rows that are being inserted",
+  async (t) => {
+    const [west, east] = [await open(t), await open(t, 1)];
+    await using host = await createHost({
+      id: "b",
+      listen: "tcp://127.0.0.1:*",
+      directory: temporaryFolder(t),
+    });
+    const [locks, rows] = [west.create(), east.create()];
+    await using coordinator = await createCoordinator(host, {
+      participants: [locks, rows],
+      timeoutMs: 30_000,
+    });
+    for (const [n, lock] of ["SELECT pg_advisory_xact_lock(7)", "LOCK tally"].entries()) {
+      await east.on(1).query("INSERT INTO tally VALUES ($1)", [n + 1]);
+      await east.participant.prepare(id(1), []);
+      const before = east.looks();
+      let hasEnded = false;
+      const reader = coordinator
+        .transaction(async (tx) => {
+          await tx.on(locks).query(lock);
+          await tx.on(locks).query(add);
+          return (await tx.on(rows).query(`${read} WHERE n > $1 FOR UPDATE`, [n])).rowCount;
+        })
+        .finally(() => (hasEnded = true));
+      await until(() => hasEnded || east.looks() > before + 1);
+      await east.participant.commit(id(1));
+      t.like(await reader, { result: 1 });
+    }
+  },
+);
+
+onPostgres("a commit after a restart does not wait for a pool that is full of its readers", async (t) => {
+  const { create, participant, on, looks } = await open(t);
+  await on(1).query(add);
+  await participant.prepare(id(1), []);
+  participant.disconnect(id(1));
+  const restarted = create();
+  await restarted.recover({ ...diskHost(), warn() {} });
+  const readers = [2, 3, 4, 5].map((serial) => on(serial).query(read));
+  await until(() => looks() > 12);
+  await restarted.commit(id(1));
+  for (const { rows } of await Promise.all(readers)) t.deepEqual(rows, [{ n: 1 }]);
+  for (const serial of [2, 3, 4, 5]) await participant.abort(id(serial));
+});
+
+onPostgres("an interval from another node can be passed back", async (t) => {
+  const { participant } = await open(t);
+  const wire = (value) => JSON.parse(JSON.stringify(value));
+  const session = participant.session(async (operation) =>
+    wire(await participant.perform(id(1), wire(operation))),
+  );
+  for (const remote of [session, asPgPool(session)])
+    for (const text of ["1 day 02:00:00", "-1 years -2 mons +3 days -00:00:04.000567", "00:00:00"]) {
+      const { span } = (await remote.query("SELECT $1::interval AS span", [text])).rows[0];
+      t.deepEqual((await remote.query("SELECT $1::interval::text AS text", [span])).rows, [{ text }]);
+    }
+  await participant.abort(id(1));
+});
+
+onPostgres("a deferred trigger sees the settings of its write, or the transaction is refused", async (t) => {
+  const { admin, participant, on } = await open(t);
+  await admin.query(`CREATE FUNCTION audit() RETURNS trigger LANGUAGE plpgsql AS $$
+    BEGIN ASSERT current_setting('app.who') = 'ann'; RETURN NULL; END $$;
+    CREATE CONSTRAINT TRIGGER audit AFTER UPDATE ON tally INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION audit()`);
+  const set = "SET LOCAL app.who = 'ann'";
+  const inside = async (...texts) => {
+    const inner = await (await asPrismaAdapter(on(1)).connect()).startTransaction();
+    for (const sql of texts) await inner.executeRaw({ sql });
+    await inner.commit();
+  };
+  const refusal = { message: /deferred trigger audit/ };
+  await inside(set, add);
+  await t.throwsAsync(on(1).query(read), refusal);
+  await participant.abort(id(1));
+  await on(1).query(add);
+  await t.throwsAsync(inside(set), refusal);
+  await participant.abort(id(1));
+  await on(1).query(set);
+  await inside(add);
+  await on(1).query(read);
+  await participant.commitAlone(id(1));
 });
