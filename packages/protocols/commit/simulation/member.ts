@@ -138,6 +138,7 @@ export function recorded(
     acts.push({ transaction, what, site: inner.shared ? inner.name : host.id });
   };
   return {
+    ...("locksReads" in inner && { locksReads: inner.locksReads }),
     name: inner.name,
     session: inner.session,
     shared: inner.shared,

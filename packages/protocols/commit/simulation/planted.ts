@@ -123,7 +123,7 @@ export const planted: readonly PlantedBug[] = [
       "trusts-a-restored-log",
       "lets a restored log of decisions abort older transactions",
       "core/replicated/decision-machine.ts",
-      { find: "if (startOf(id) < listed.lostUntil) return null;", replace: "" },
+      { find: "if (listed && startOf(id) < listed.lostUntil) return null;", replace: "" },
       80,
     ),
     suite: "commit-restored",

@@ -2,7 +2,7 @@ import type { NodeId } from "@coterie/host";
 import type { CommitEffect } from "./effects.ts";
 import type { Site, TransactionId } from "./transaction-id.ts";
 
-/** `too-old`: the acceptors' logs are younger than the transaction, so only another attempt can commit. */
+/** `too-old`: the deciding nodes' logs are younger than the transaction, so only another attempt can commit. */
 export type Permission = "yes" | "wait" | "too-old";
 
 /** The nodes that decide in place of the coordinator, which may have failed: acceptors, a replicated log or a quorum. */
@@ -26,7 +26,7 @@ export interface Arbiters {
   stopGathering(id: TransactionId): void;
   /** Called when no participant has changed anything, so no decision is needed. */
   release(id: TransactionId, members: readonly NodeId[], now: number): void;
-  /** Returns the start of a new transaction: `wanted`, or a later time if the acceptors need that. */
+  /** Returns the start of a new transaction: `wanted`, or a later time if the deciding nodes need that. */
   startAt(wanted: number, now: number): number;
   /** Whether the coordinator may ask for votes. After `wait`, it is told with `resume`. `asks`: send any missing question. */
   mayPrepare(id: TransactionId, now: number, asks: boolean): Permission;

@@ -1,8 +1,8 @@
 import type { Core, NodeId } from "@coterie/host";
 import type { LogRecord, Message } from "../gen/commit.ts";
 import { type Arbiters, quorumOf } from "./arbiters.ts";
+import { DeciderAges } from "./decider-ages.ts";
 import type { CommitEffect, DoubtCause, OwnEffect } from "./effects.ts";
-import { AcceptorAges } from "./paxos-commit/acceptor-ages.ts";
 import { otherAcceptorsOf } from "./paxos-commit/acceptor-lists.ts";
 import {
   hasRun,
@@ -43,7 +43,7 @@ export class CommitCore implements Core<Message, LogRecord, OwnEffect> {
   readonly decisions: ReplicatedDecisions;
   readonly #quorum: QuorumCore;
   readonly #acceptors: readonly NodeId[];
-  readonly #ages: AcceptorAges;
+  readonly #ages: DeciderAges;
   readonly #registrations: Registrations;
   /** The registration of this node's run, once it has been proposed. */
   #own: { readonly id: TransactionId; isCommitted: boolean } | undefined;
@@ -71,7 +71,10 @@ export class CommitCore implements Core<Message, LogRecord, OwnEffect> {
       this.participants.undecidable(id, cause);
     this.#quorum = new QuorumCore({ ...options, synchronous, learned, undecidable, persistLater }, emit);
     this.#acceptors = options.acceptors;
-    this.#ages = new AcceptorAges(options.acceptors, options.acceptorsChangedAt, emit);
+    this.#ages =
+      termination === "replicated"
+        ? new DeciderAges(options.voters, true, 0, emit)
+        : new DeciderAges(options.acceptors, false, options.acceptorsChangedAt, emit);
     this.decisions = new ReplicatedDecisions({ ...options, learned }, emit);
     this.#registrations = new Registrations(options, emit);
     const arbiters = this.#arbiters(options);
@@ -125,11 +128,11 @@ export class CommitCore implements Core<Message, LogRecord, OwnEffect> {
       release: (...transaction) => quorum.release(...transaction),
       startAt: (wanted, now) => this.#ages.startAt(wanted, now),
       mayPrepare: (id, now, asks) => {
-        if (arbiterOf(id) === "acceptors") return this.#ages.mayPrepare(id, asks);
-        if (deployment === undefined || !hasRun(id)) return "yes";
+        const byAge = arbiterOf(id) === undefined ? "yes" : this.#ages.mayPrepare(id, asks);
+        if (deployment === undefined || !hasRun(id)) return byAge;
         this.#own ??= { id: registrationOf(deployment.name, id), isCommitted: false };
         if (!this.#own.isCommitted) decisions.ask(this.#own.id, true, now, []);
-        return this.#own.isCommitted ? "yes" : "wait";
+        return this.#own.isCommitted ? byAge : "wait";
       },
       mayTakeOver: (id, now) => this.#registrations.isRegistered(id, now),
       propose: (id, members, now, prepared) =>
@@ -172,10 +175,12 @@ export class CommitCore implements Core<Message, LogRecord, OwnEffect> {
       case "unconfirmed":
         return this.coordinator.receive({ node: from, name: message.participant }, message, now);
       case "decidesSince":
-        this.#ages.note(from, message.kind.value, now);
-        return this.coordinator.resume(now);
+        if (this.#ages.note(from, message.kind.value, now)) this.coordinator.resume(now);
+        return;
       case "unknown":
-        this.decisions.refused(id);
+        if (message.unsure) return this.#quorum.receive(from, message, now);
+        if (this.decisions.refused(id, message.kind.value) && message.kind.value)
+          this.coordinator.learned(id, null, now);
         return this.participants.undecidable(id, "unknown");
       case "registered":
         if (this.decisions.refused(id)) this.participants.undecidable(id, "unregistered");

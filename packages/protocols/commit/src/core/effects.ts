@@ -82,6 +82,8 @@ export type OwnEffect =
     }
   /** A node asks whether the replicated log has a registration. Pass the result to `lookedUp`. */
   | { readonly type: "look-up"; readonly transaction: TransactionId; readonly asker: NodeId }
+  /** A coordinator asks since when the replicated log decides. Pass the result to `tellAge`. */
+  | { readonly type: "tell-age"; readonly transaction: TransactionId; readonly asker: NodeId }
   /** An operator's decision is durable: call `forced`. */
   | { readonly type: "forced"; readonly name: string; readonly transaction: TransactionId }
   /** An operator's decision differs from the coordinator's (`isForced`), or a participant has lost prepared changes. */

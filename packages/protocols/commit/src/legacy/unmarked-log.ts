@@ -1,12 +1,24 @@
 // A coordinator's log of 1.x has a name and a time, but no `Identity`.
 import type { Host } from "@coterie/host";
-import { startOf, type TransactionId } from "../core/transaction-id.ts";
+import { originOf, startOf, type TransactionId } from "../core/transaction-id.ts";
 import type { Identity } from "../gen/commit.ts";
 
-/** The log does not say whether it was written before or after an earlier restore. Only a copy that this start has found counts. */
-export function identityAfterUpgrade(host: Host, name: string, createdAt: number, now: number): Identity {
-  const { restoredAt = 0, epoch } = host;
-  const known = restoredAt === epoch ? 0 : restoredAt;
+/** An id's serial number is this multiple of its coordinator's epoch, plus a count. */
+const serialsPerStart = 2 ** 31;
+
+/**
+ * The log does not say whether it was written before or after the folder's last restore. So it counts as a copy, unless one of its
+ * `transactions` shows that the node has coordinated with it since.
+ */
+export function identityAfterUpgrade(
+  { id: node, restoredAt = 0 }: Host,
+  { name, createdAt }: Pick<Identity, "name" | "createdAt">,
+  transactions: readonly TransactionId[],
+  now: number,
+): Identity {
+  const isLater = (id: TransactionId): boolean =>
+    originOf(id)?.node === node && originOf(id)!.serial >= restoredAt * serialsPerStart;
+  const known = transactions.some(isLater) ? restoredAt : 0;
   return { name, createdAt, restoredAt: known, acceptors: [], acceptorsChangedAt: 0, upgradedAt: now };
 }
 

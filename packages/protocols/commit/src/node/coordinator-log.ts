@@ -71,9 +71,7 @@ export class CoordinatorLog implements AsyncDisposable {
   }
 
   async #identify(host: Host, acceptors: readonly NodeId[]): Promise<void> {
-    const { name, createdAt } = this.#unmarked;
-    const found =
-      this.#identity ?? (name ? identityAfterUpgrade(host, name, createdAt, wallOf(host)) : undefined);
+    const found = this.#identity ?? this.#identityOfUnmarked(host);
     const identity = identityOf(host, found, acceptors);
     if (identity === this.#identity) return;
     const outdated = identity.name === found?.name ? [] : [...this.memberships.values()];
@@ -82,6 +80,13 @@ export class CoordinatorLog implements AsyncDisposable {
     );
     // The identity comes last, so that the next start repeats this step after a crash.
     await this.append([...unsure, { kind: { $case: "identity", value: identity } }]);
+  }
+
+  #identityOfUnmarked(host: Host): Identity | undefined {
+    if (this.#unmarked.name === "") return undefined;
+    const lists = [...this.recent.lists.values()].map(({ ids }) => ids);
+    const ids = [...lists, this.#remembered.latest, this.memberships].flatMap((one) => [...one.keys()]);
+    return identityAfterUpgrade(host, this.#unmarked, ids, wallOf(host));
   }
 
   get identity(): Identity {

@@ -348,6 +348,8 @@ export class CoordinatorNode implements Coordinator {
         return void this.#questions.decide(this.#decisionLog!, effect);
       case "look-up":
         return void this.#questions.lookUp(this.#decisionLog!, effect);
+      case "tell-age":
+        return void this.#questions.tellAge(effect);
       case "forced":
         return this.#core.participants.forced(effect.name, effect.transaction);
       case "damage":

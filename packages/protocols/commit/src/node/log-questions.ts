@@ -29,6 +29,20 @@ export class LogQuestions {
     }
   }
 
+  async tellAge({ transaction, asker }: Extract<OwnEffect, { type: "tell-age" }>): Promise<void> {
+    // One answer serves all transactions of a coordinator.
+    if (this.#deciding.has(asker)) return;
+    this.#deciding.add(asker);
+    try {
+      this.#core.decisions.tellAge(asker, transaction, await this.#gap!.since());
+      this.#touch();
+    } catch {
+      // The log has no majority. The node that asked will ask again.
+    } finally {
+      this.#deciding.delete(asker);
+    }
+  }
+
   async decide(log: DecisionLog, effect: Extract<OwnEffect, { type: "decide" }>): Promise<void> {
     const { transaction, commit, ended, participants, asker, registration } = effect;
     // A node repeats its question while the log is slow. An entry for each repetition would keep the log from catching up.
@@ -39,7 +53,10 @@ export class LogQuestions {
       const { decisions } = this.#core;
       if (registration === undefined || (await knows(log, registration)) || (await knows(log, transaction))) {
         const command = { transaction, commit, ended, participants, ...(await this.#gap?.fieldsOf(commit)) };
-        decisions.answered(asker, transaction, await log.propose(command));
+        const decision = await log.propose(command);
+        decisions.answered(asker, transaction, decision, commit);
+        // If the coordinator's clock is behind, the log would refuse its next transactions too.
+        if (commit && decision === null) void this.tellAge({ type: "tell-age", transaction, asker });
       } else decisions.lookedUp(asker, transaction, false);
       this.#touch();
     } catch {

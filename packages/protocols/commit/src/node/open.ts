@@ -75,6 +75,8 @@ export async function createCoordinator(
   const partners = new Partners(host);
   const lists = new AcceptorLists(host, acceptors);
   const { identity } = log;
+  const { clock } = host;
+  const opened = clock.now();
   const core = new CommitCore(
     {
       node: host.id,
@@ -82,6 +84,7 @@ export async function createCoordinator(
       createdAt: identity.createdAt,
       acceptorsChangedAt: identity.acceptorsChangedAt,
       upgradedAt: identity.upgradedAt,
+      openedAt: () => Math.max(0, Math.ceil(clock.wall() - (clock.now() - opened))),
       mayBeForgotten: (id, asker) => mayBeForgotten(log.recent, id, asker),
       hasCommitted: (id) => log.hasCommitted(id),
       firstSerial: host.epoch * serialsPerStart + skipped,

@@ -1,10 +1,12 @@
-import { jsonCodec, OptionError } from "@coterie/host";
+import { jsonCodec, type NodeId, OptionError } from "@coterie/host";
 import { within } from "@coterie/node-kit";
 import { createRpc, type Method, type Rpc } from "@coterie/transport";
 import { type Site, siteKey, siteOf, type TransactionId } from "../core/transaction-id.ts";
 import { ConflictError, EndedError, UnavailableError } from "../errors.ts";
-import { withPlainValue } from "../participants/key-values/key-value-session.ts";
+import { type KeyValueOperation, withPlainValue } from "../participants/key-values/key-value-session.ts";
+import type { Store } from "../participants/key-values/store.ts";
 import type { Participant, Target } from "../participants/participant.ts";
+import { ReplicatedStore } from "../participants/replicated/replicated-key-values.ts";
 import {
   type Position,
   plainWaits,
@@ -91,8 +93,15 @@ export class Operations implements Disposable {
     const spans: Spans = () => core.coordinator.sitesAtWork(id).length > 1 || superiorSpans?.() === true;
     if (node === host.id) {
       const result = await this.#work(id, name, operation, leaseMs, spans);
-      core.coordinator.operationDone(id, site, incarnation, this.#validates(name), this.#isShared(name));
-      if (this.#isShared(name)) this.#refuseSecondNode(id, site);
+      core.coordinator.operationDone(
+        id,
+        site,
+        incarnation,
+        this.#validates(name),
+        this.#isShared(name),
+        this.#isLockedRead(name, operation),
+      );
+      if (this.#isShared(name)) this.#refuseSecondNode(id, site, this.#membersOf(name));
       return result;
     }
     const plain = withPlainValue(name, operation);
@@ -103,19 +112,25 @@ export class Operations implements Disposable {
       leaseMs,
       spans: spans(),
     };
-    const { result, life, validates, shared, reportsWaits } = await this.#remote.call(site, request);
+    const { result, life, validates, shared, members, isLockedRead, reportsWaits } = await this.#remote.call(
+      site,
+      request,
+    );
     if (reportsWaits) this.#reporters.add(siteKey(site));
-    if (!core.coordinator.operationDone(id, site, life, validates, shared))
+    if (!core.coordinator.operationDone(id, site, life, validates, shared, isLockedRead))
       throw new UnavailableError(`${node}/${name}`);
-    if (shared) this.#refuseSecondNode(id, site);
+    if (shared) this.#refuseSecondNode(id, site, members);
     return result;
   }
 
   /** Each node would have a part of the work, which neither sees the other's writes nor keeps its reads valid. */
-  #refuseSecondNode(id: TransactionId, { node, name }: Site): void {
+  #refuseSecondNode(id: TransactionId, { node, name }: Site, members: readonly NodeId[] | undefined): void {
     const { coordinator } = this.#parts.core;
     const isOther = (site: Site): boolean =>
-      site.name === name && site.node !== node && coordinator.branchAtWork(id, site)?.votesFirst === true;
+      site.name === name &&
+      site.node !== node &&
+      (members?.includes(site.node) ?? true) &&
+      coordinator.branchAtWork(id, site)?.votesFirst === true;
     const other = coordinator.sitesAtWork(id).find(isOther);
     if (other !== undefined)
       throw new OptionError(
@@ -132,6 +147,8 @@ export class Operations implements Disposable {
       endings: this.#parts.core.participants.endings,
       validates: this.#validates(participant),
       shared: this.#isShared(participant),
+      isLockedRead: this.#isLockedRead(participant, operation),
+      members: this.#membersOf(participant),
       reportsWaits,
     };
   }
@@ -187,6 +204,17 @@ export class Operations implements Disposable {
 
   #isShared(name: string): boolean {
     return this.#parts.participants.get(name)?.shared === true;
+  }
+
+  #isLockedRead(name: string, operation: unknown): boolean {
+    const participant: Partial<Pick<Store, "name" | "locksReads">> | undefined =
+      this.#parts.participants.get(name);
+    return participant?.locksReads === true && (operation as KeyValueOperation).op === "get";
+  }
+
+  #membersOf(name: string): readonly NodeId[] | undefined {
+    const participant = this.#parts.participants.get(name);
+    return participant instanceof ReplicatedStore ? participant.members : undefined;
   }
 
   #validates(name: string): boolean {

@@ -38,6 +38,10 @@ export interface Response {
   /** The participant has `validateReads`. */
   readonly validates?: boolean;
   readonly shared?: boolean;
+  /** The operation has only read, and holds its lock. */
+  readonly isLockedRead?: boolean;
+  /** The nodes of a replicated store. */
+  readonly members?: readonly NodeId[] | undefined;
   /** The participant has `reportWaits`. */
   readonly reportsWaits?: boolean;
 }

@@ -1,7 +1,7 @@
 import { type NodeId, OptionError } from "@coterie/host";
 import { isError } from "@coterie/node-kit";
 import type { Ending } from "../core/outcome.ts";
-import { originOf, siteKey, type TransactionId } from "../core/transaction-id.ts";
+import { originOf, type Site, siteKey, type TransactionId } from "../core/transaction-id.ts";
 import type { CoordinatorCore } from "../core/two-phase/coordinator-core.ts";
 import { EndedError, LostError } from "../errors.ts";
 import type { Commit } from "../gen/commit.ts";
@@ -122,11 +122,12 @@ export class Subordinate implements Participant<unknown> {
     throw failure.error;
   }
 
-  async prepare(superior: TransactionId): Promise<"yes" | "read-only"> {
+  async prepare(superior: TransactionId, others: readonly Site[]): Promise<"yes" | "read-only"> {
     const id = this.#localOf.get(superior);
     if (id === undefined) throw new EndedError(superior);
     const voted = this.#wait(id);
-    this.#parts.core.commit(id, this.#parts.now());
+    const gateway = others.length > 0 ? { node: originOf(id)!.node, name: this.name } : undefined;
+    this.#parts.core.commit(id, this.#parts.now(), undefined, false, gateway);
     this.#parts.touch();
     const vote = await voted;
     if (vote === "read-only") this.#localOf.delete(superior);

@@ -51,7 +51,8 @@ export interface Participant<Session = unknown> extends Target<Session> {
   perform(transaction: TransactionId, operation: unknown): Promise<unknown>;
   /**
    * Resolves with `yes` once the changes are durable and can be committed after any crash, or with `read-only` if there are no
-   * changes: the participant's part then ends. Rejects if the transaction cannot be committed; `abort` follows.
+   * changes: the participant's part then ends. With other `participants`, a reader that holds locks should vote `yes`.
+   * Rejects if the transaction cannot be committed; `abort` follows.
    */
   prepare(transaction: TransactionId, participants: readonly Site[]): Promise<"yes" | "read-only">;
   /**

@@ -5,7 +5,9 @@ import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
 import { transactionId } from "../../src/core/transaction-id.ts";
 import { openKeyValues } from "../../src/index.ts";
+import { identityAfterUpgrade } from "../../src/legacy/unmarked-log.ts";
 import { CoordinatorLog } from "../../src/node/coordinator-log.ts";
+import { identityOf } from "../../src/node/log-identity.ts";
 import { diskHost } from "../support/disk-host.ts";
 
 const id = (serial) => transactionId({ node: "a", log: "log", startedAt: 1_000 + serial, serial });
@@ -274,4 +276,13 @@ test("a coordinator's log keeps its age and its latest commits, and other commit
     [0, 1, 2, 20_000].map((serial) => log.hasCommitted(id(serial))),
     [true, false, true, true],
   );
+});
+
+test("a restored log of 1.x counts as a copy at any later start, unless its node has coordinated with it since", (t) => {
+  const host = { id: "a", restoredAt: 5, epoch: 7, random: { uint32: () => 1 }, clock: { wall: () => 9 } };
+  const nameWith = (node, epoch) => {
+    const ids = [transactionId({ node, log: "old", startedAt: 1, serial: epoch * 2 ** 31 })];
+    return identityOf(host, identityAfterUpgrade(host, { name: "old", createdAt: 1 }, ids, 9), []).name;
+  };
+  t.deepEqual([nameWith("a", 4), nameWith("b", 6), nameWith("a", 5)], ["1", "1", "old"]);
 });

@@ -291,3 +291,78 @@ test("the metrics show that a shared participant makes three phases fall back to
   await transfer();
   t.like(world.node("n1").metrics(), { three_phase_total: 1, two_phase_total: 1 });
 });
+
+test("after all voters are emptied, half of a commit waits for the operator, whose decision ends the requests", async (t) => {
+  let proposals = 0;
+  const log = (host, options) =>
+    createRaft(host, options).then((member) => {
+      const propose = (command) => {
+        proposals++;
+        return member.propose(command);
+      };
+      return new Proxy(member, {
+        get: (_, key) => (key === "propose" ? propose : member[key]?.bind?.(member)),
+      });
+    });
+  const { world, west, east, transfer, commitHalf, commitByHand } = await bank({ ...replicated, log });
+  await world.runFor(2_000);
+  await commitHalf();
+  for (const id of world.ids) world.wipe(id);
+  for (const id of world.ids) world.start(id);
+  await world.runFor(8_000);
+  t.deepEqual([west.outcome, east.outcome], ["committed", undefined]);
+  t.is(await commitByHand(), "committed");
+  await world.runFor(8_000);
+  proposals = 0;
+  await world.runFor(20_000);
+  t.is(proposals, 0);
+  t.like(await transfer(), { status: "committed" });
+});
+
+test("a restored log does not commit what it has aborted", async (t) => {
+  const { world, west, east, begin, restart, transfer } = await bank({
+    ...replicated,
+    voters: ["n2"],
+    timeoutMs: 60_000,
+  });
+  await world.runFor(2_000);
+  await transfer();
+  west.outcome = east.outcome = undefined;
+  const backup = world.backUp("n2");
+  let mend: (() => void) | undefined;
+  world.node("n1").on("step", ({ state }) => {
+    if (state === "deciding") mend ??= world.partition(["n1", "n3"], ["n2"]);
+  });
+  const outcome = begin();
+  await world.runFor(5_000);
+  t.deepEqual([west.outcome, east.outcome], ["aborted", undefined]);
+  world.crash("n2");
+  world.restore("n2", backup);
+  mend();
+  await restart("n2");
+  await world.runFor(8_000);
+  t.deepEqual([outcome.status, east.outcome], ["in-doubt", undefined]);
+  await world.call("n3", (node) => node.decide(node.inDoubt()[0], "abort"));
+  t.like(await transfer(), { status: "committed" });
+});
+
+test("no participant prepares before the first start of the only voter", async (t) => {
+  const { world, begin, restart } = await bank({ ...replicated, voters: ["n2"] }, { west: "n1", east: "n1" });
+  world.crash("n2");
+  const outcome = begin();
+  await world.runFor(500);
+  t.deepEqual(world.node("n1").inDoubt(), []);
+  await restart("n2", true);
+  await world.runFor(2_000);
+  t.is(outcome.status, "committed");
+});
+
+test("an acceptor counts once its first clock is set back", async (t) => {
+  const { world, transfer, restart } = await bank(paxos, { west: "n1", east: "n1" });
+  world.jump("n3", 7_200_000);
+  await restart("n3", true);
+  world.jump("n3", -7_200_000);
+  await transfer();
+  world.crash("n2");
+  t.like(await transfer(), { status: "committed" });
+});

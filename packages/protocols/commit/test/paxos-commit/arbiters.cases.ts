@@ -178,3 +178,25 @@ test("an acceptor promises a number to only one leader, also after a restart", (
   const restarted = node("x", { termination: "paxos", acceptors, memberships });
   t.deepEqual([elect(restarted, "z", 5), elect(restarted, "z", 14)], [6, 14]);
 });
+
+test("Paxos Commit: a coordinator resumes its waiting transactions only when it learns something new", (t) => {
+  const a = node("a", { termination: "paxos", acceptors });
+  let resumed = 0;
+  a.coordinator.resume = () => void resumed++;
+  for (const value of [0, 0, 5, 5])
+    for (const from of acceptors) a.receive(from, message("", { $case: "decidesSince", value }), 0);
+  t.is(resumed, 1);
+});
+
+test("Paxos Commit: a participant learns that a majority of the acceptors may have discarded its transaction", (t) => {
+  const b = node("b", { termination: "paxos", acceptors, recovered: false });
+  b.participants.recovered("store", [{ transaction: id(1) }], 0);
+  const [request] = sent(b.drain());
+  const reports = acceptors.map((name) => {
+    const acceptor = node(name, { termination: "paxos", acceptors, horizon: 2_000 });
+    acceptor.receive("b", message(id(1), request!.kind), 0);
+    for (const effect of acceptor.drain()) if (effect.type === "send") b.receive(name, effect.message, 0);
+    return b.drain().some(({ type }) => type === "unanswerable");
+  });
+  t.deepEqual(reports, [false, true, true]);
+});

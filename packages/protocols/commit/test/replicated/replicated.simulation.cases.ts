@@ -8,9 +8,11 @@ import {
   createCoordinator,
   keyValueSession,
   type Outcome,
+  openKeyValues,
   openReplicatedKeyValues,
   type ReplicatedKeyValues,
   type Transaction,
+  via,
 } from "../../src/index.ts";
 
 interface Member {
@@ -149,7 +151,7 @@ test("a node proposes a repeated question only once while the log of decisions i
     const propose = log.propose.bind(log);
     log.propose = async (command) => {
       if (command.commit) proposers.push(host.id);
-      await sleep(host.clock, 8_000);
+      if (command.transaction !== "") await sleep(host.clock, 8_000);
       return propose(command);
     };
     return log;
@@ -188,3 +190,51 @@ test("a transaction that uses one store through two nodes is refused before it g
   const reads = (tx: Transaction) => Promise.all([tx.on(at("n2")).get("x"), tx.on(at("n3")).get("y")]);
   t.like(await run(world, "n1", reads), { status: "aborted", reason: "refused" });
 });
+
+/** n1 and n2 each have a replicated store `shard` of their own, and a plain store. */
+async function shards(): Promise<World<Coordinator>> {
+  const world = new World<Coordinator>({
+    seed: 1,
+    nodes: 2,
+    async start(host) {
+      const shard = await openReplicatedKeyValues(host, {
+        name: "shard",
+        log: createRaft,
+        voters: [host.id],
+      });
+      return createCoordinator(host, { participants: [shard, await openKeyValues(host, { name: "plain" })] });
+    },
+  });
+  await world.runFor(2_000);
+  return world;
+}
+
+const storeAt = (node: string, name: string) => ({ node, name, session: keyValueSession });
+
+test("a transaction may use two separate stores with one name", async (t) => {
+  const world = await shards();
+  const work = (tx: Transaction) =>
+    Promise.all(world.ids.map((id) => tx.on(storeAt(id, "shard")).put("x", id)));
+  t.like(await world.call("n1", (node) => node.transaction(work)), { status: "committed" });
+});
+
+for (const [name, first] of Object.entries({
+  "a plain store": storeAt("n1", "plain"),
+  "a plain store behind via": via("n1", storeAt("n1", "plain")),
+  "a replicated store behind via": via("n1", storeAt("n1", "shard")),
+}))
+  test(`there is no write skew between ${name} and a replicated store behind via`, async (t) => {
+    const world = await shards();
+    const second = via("n2", storeAt("n2", "shard"));
+    for (let round = 0; round < 5; round++) {
+      const claim = (read: typeof first, written: typeof first) => async (tx: Transaction) => {
+        if (await tx.on(read).get(`${round}`)) return false;
+        await tx.on(written).put(`${round}`, 1);
+        return true;
+      };
+      const outcomes = await world.call("n1", (node) =>
+        Promise.all([node.transaction(claim(first, second)), node.transaction(claim(second, first))]),
+      );
+      t.true(outcomes.filter((one) => one.status === "committed" && one.result).length <= 1);
+    }
+  });

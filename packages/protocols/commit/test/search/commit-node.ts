@@ -69,7 +69,7 @@ export class CommitNode extends SearchedNode {
       ...{ undelivered: [...log.commits.values()], memberships: [...log.memberships.values()] },
     };
     const core = newCore(this.id, { ...options, ...more }, this.now);
-    if (this.id === "a" && starts === 1 && !setup.asksAcceptors) hearAcceptors(core, list);
+    if (this.id === "a" && starts === 1 && !setup.asksAcceptors) hearAcceptors(core, [...list, ...voters]);
     return core;
   }
 
@@ -115,6 +115,9 @@ export class CommitNode extends SearchedNode {
   perform(effect) {
     if (effect.type === "decided") this.core.coordinator.decided(effect.transaction, this.now);
     else if (effect.type === "ended") this.tell(effect.ending);
+    else if (effect.type === "tell-age") this.core.decisions.tellAge(effect.asker, effect.transaction, 0);
+    // Members may have discarded the transaction. AC5 checks that it ends if they have not.
+    else if (effect.type === "unanswerable" && effect.cause === "unknown") return;
     else if (effect.type !== "task") throw new Error(`unexpected effect ${effect.type}`);
     // Like `TaskRunner`, which ignores a task while another for the same transaction is running.
     else if (

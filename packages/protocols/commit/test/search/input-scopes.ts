@@ -77,7 +77,7 @@ export const inputScopes = [
     name: "2pc-own-log",
     termination: "replicated",
     sites: "ab",
-    setup: { voters: "a" },
+    setup: { voters: "a", asksAcceptors: true },
     budgets: { "timeout a": 1, "stall a": 1, "crash a": 1 },
     lost: /wait/,
     situations: commits,

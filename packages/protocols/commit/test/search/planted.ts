@@ -22,8 +22,8 @@ const own = [
     name: "prepares-unregistered",
     scope: "takeover-registration",
     file: "src/core/commit-core.ts",
-    find: 'this.#own.isCommitted ? "yes" : "wait"',
-    replace: '"yes"',
+    find: 'this.#own.isCommitted ? byAge : "wait"',
+    replace: "byAge",
   },
   {
     name: "counts-a-new-folder",

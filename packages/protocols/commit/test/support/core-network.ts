@@ -158,6 +158,7 @@ export class CoreNetwork extends TimedCores {
     else if (type === "forced") core.participants.forced(effect.name, transaction);
     else if (type === "ended") this.endings.set(effect.ending.transaction, effect.ending);
     else if (type === "damage") this.damages.push({ id, transaction, commit: effect.commit });
+    else if (type === "tell-age") core.decisions.tellAge(effect.asker, transaction, 0);
     else if (type === "decide") {
       const { commit, ended, participants, asker } = effect;
       const at = { index: ++this.#decided, time: this.now, term: 1 };

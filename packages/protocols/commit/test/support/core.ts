@@ -39,7 +39,7 @@ export function newCore(id: string, options: Partial<CommitCoreOptions>, now: nu
   );
 }
 
-/** Lets a core know that the acceptors' logs are older than all transactions. */
+/** Lets a core know that the logs of the acceptors or voters are older than all transactions. */
 export function hearAcceptors(core: CommitCore, acceptors: Iterable<string>): void {
   for (const from of acceptors) core.receive(from, message("", { $case: "decidesSince", value: 0 }), 0);
 }
@@ -50,7 +50,7 @@ export function node(
   { recovered = true, ...options }: Partial<CommitCoreOptions> & { readonly recovered?: boolean } = {},
 ): CommitCore {
   const core = newCore(id, options);
-  hearAcceptors(core, options.acceptors ?? []);
+  hearAcceptors(core, options.acceptors ?? options.voters ?? []);
   if (recovered) core.participants.recovered("store", [], 0);
   core.drain();
   return core;

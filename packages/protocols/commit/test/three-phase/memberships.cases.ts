@@ -1,4 +1,5 @@
 import test from "ava";
+import { sendTo } from "../../src/core/effects.ts";
 import { transactionId } from "../../src/core/transaction-id.ts";
 import { afterWrites, message, newCore, node, sent } from "../support/core.ts";
 import { CoreNetwork } from "../support/core-network.ts";
@@ -6,6 +7,8 @@ import { CoreNetwork } from "../support/core-network.ts";
 const acceptors = ["x", "y", "z"];
 const idOf = (serial) =>
   transactionId({ node: "a", log: "log.acceptors", startedAt: 1_000 + serial, serial });
+
+const unknownTo = (to, id) => sendTo(to, id, { $case: "unknown", value: false }, "", { unsure: true });
 
 test("an acceptor that has discarded decisions takes part in no election about transactions of that time", (t) => {
   const core = node("x", { termination: "paxos", acceptors, membershipsMax: 6 });
@@ -25,7 +28,7 @@ test("an acceptor that has discarded decisions takes part in no election about t
   );
   const elect = { $case: "elect", value: { number: 3, members: acceptors } };
   core.receive("y", message(idOf(1), elect), 5_000);
-  t.deepEqual(core.drain(), []);
+  t.deepEqual(core.drain(), [unknownTo("y", idOf(1))]);
   core.receive("y", message(idOf(0), elect), 5_000);
   t.deepEqual(sent(core.drain()), [{ to: "y", kind: { $case: "outcome", value: true } }]);
   core.receive("y", message(idOf(99), elect), 5_000);
@@ -56,7 +59,7 @@ test("an acceptor whose coordinators never report an end discards old decisions,
     core.receive("a", message(idOf(serial), { $case: "outcome", value: true }), 0);
   t.deepEqual(
     [0, 1, 12].map((serial) => answersTo(serial, 3)),
-    [["standing"], [], ["outcome"]],
+    [["standing"], ["unknown"], ["outcome"]],
   );
 });
 
@@ -95,7 +98,7 @@ test("the nodes of a three-phase commit discard read-only transactions, but not 
     y.receive("z", message(id, { $case: "elect", value: { number: 4, members: acceptors } }), network.now);
     return y.drain();
   };
-  t.deepEqual(effectsOf(first), []);
+  t.deepEqual(effectsOf(first), [unknownTo("z", first)]);
   t.deepEqual(sent(effectsOf(needed)), [{ to: "z", kind: { $case: "outcome", value: true } }]);
 });
 

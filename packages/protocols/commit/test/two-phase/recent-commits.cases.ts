@@ -78,8 +78,12 @@ test("a replicated log aborts nothing that it may have lost or forgotten, and ke
     [0, 1, 3].map((serial) => decide(id(serial), false, [west])),
     [true, true, null],
   );
-  t.false(decide(id(2), false, [east]), "the participant that was down gets its abort");
+  t.false(
+    decide(id(2), false, [east], { foundedAt: 22_000 }),
+    "the participant that was down gets its abort",
+  );
   t.is(decide(id(20_000), false, [east], { lostUntil: 22_000 }), null);
   t.is(decide(id(20_000), false, [east]), null);
+  t.is(decide(id(20_000), true, [east]), null);
   t.false(decide(id(21_000), false, [east]));
 });

@@ -19,6 +19,8 @@ export interface DecisionCommand {
   readonly participants?: readonly Site[];
   /** The log may lack decisions of transactions that started before this time, because it continues from a copy. */
   readonly lostUntil?: number;
+  /** When the proposer's folder was created. In a log's first command, it counts as `lostUntil`: the log may replace another. */
+  readonly foundedAt?: number;
 }
 
 /** The result of a command is the final decision: true for commit. It is null if the log may have lost or forgotten it. */
@@ -27,6 +29,8 @@ export type DecisionMachine = StateMachine<DecisionCommand, boolean | null, null
 export interface DecisionCounts {
   readonly commits: number;
   readonly aborts: number;
+  /** Only for the empty id, and once a command has set it: the log decides no transaction that started earlier. */
+  readonly lostUntil?: number | undefined;
 }
 
 interface State extends UnlistedCommits {
@@ -48,9 +52,10 @@ export function decisionMachine(abortsMax: number = 100_000): DecisionMachine {
   return stateMachine({
     initial: (): State => ({ commits: new Set(), followed: new Set(), aborts: new Set(), horizon: 0 }),
     apply(state, command: DecisionCommand): boolean | null {
-      const { transaction: id, commit, ended, participants, lostUntil = 0 } = command;
+      const { transaction: id, commit, ended, participants, lostUntil = 0, foundedAt = 0 } = command;
       const { aborts } = state;
-      if (participants) state.listed ??= { open: new Set(), recent: noCommits(), lostUntil: 0 };
+      if (participants)
+        state.listed ??= { open: new Set(), recent: noCommits(), lostUntil: isEmpty(state) ? foundedAt : 0 };
       const listed = participants && state.listed;
       endUnlisted(state, ended, listed === undefined);
       if (listed) {
@@ -59,10 +64,10 @@ export function decisionMachine(abortsMax: number = 100_000): DecisionMachine {
       }
       if (isCommitted(state, id)) return true;
       if (aborts.has(id)) return false;
-      if (listed && !commit) {
-        if (startOf(id) < listed.lostUntil) return null;
-        if (participants.some((asker) => mayBeForgotten(listed.recent, id, asker))) return null;
-      }
+      // The lost decision may be an abort as well as a commit.
+      if (listed && startOf(id) < listed.lostUntil) return null;
+      if (listed && !commit && participants.some((asker) => mayBeForgotten(listed.recent, id, asker)))
+        return null;
       if (startOf(id) <= state.horizon) return false;
       (commit ? (listed?.open ?? state.commits) : aborts).add(id);
       if (listed && commit) rememberCommit(listed.recent, id, participants);
@@ -72,9 +77,17 @@ export function decisionMachine(abortsMax: number = 100_000): DecisionMachine {
     // A query may also be an id, and then counts only that id. The public type of the option `log` leaves this out.
     query: (state, id: null): DecisionCounts =>
       typeof id === "string"
-        ? { commits: Number(isCommitted(state, id)), aborts: Number(state.aborts.has(id)) }
+        ? {
+            commits: Number(isCommitted(state, id)),
+            aborts: Number(state.aborts.has(id)),
+            ...(id === "" && { lostUntil: state.listed?.lostUntil }),
+          }
         : { commits: state.commits.size + (state.listed?.open.size ?? 0), aborts: state.aborts.size },
   });
+}
+
+function isEmpty({ commits, followed, aborts, horizon }: State): boolean {
+  return commits.size + followed.size + aborts.size + horizon === 0;
 }
 
 function isCommitted({ commits, followed, listed }: State, id: TransactionId): boolean {

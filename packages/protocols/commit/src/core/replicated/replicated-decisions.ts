@@ -86,9 +86,9 @@ export class ReplicatedDecisions {
     this.#alarm.by(question.backoff.at);
   }
 
-  /** Ends a request to abort that the log has refused. Returns whether there was one. */
-  refused(id: TransactionId): boolean {
-    return this.#questions.get(id)?.commit === false && this.#questions.delete(id);
+  /** Ends a request that the log has refused. Returns whether there was one. */
+  refused(id: TransactionId, commit: boolean = false): boolean {
+    return this.#questions.get(id)?.commit === commit && this.#questions.delete(id);
   }
 
   receive(from: NodeId, { transaction, kind }: Message, now: number): void {
@@ -99,12 +99,23 @@ export class ReplicatedDecisions {
       this.#emit({ type: "decide", transaction, ...kind.value, asker: from });
     else if (kind?.$case === "lookUp" && this.#options.voters.includes(this.#options.node))
       this.#emit({ type: "look-up", transaction, asker: from });
+    else if (kind?.$case === "askSince" && this.#options.voters.includes(this.#options.node))
+      this.#emit({ type: "tell-age", transaction, asker: from });
   }
 
   /** Sends the log's decision to the node that asked. Null: the log cannot know it. */
-  answered(asker: NodeId, transaction: TransactionId, commit: boolean | null): void {
-    if (commit === null) this.#emit(sendTo(asker, transaction, { $case: "unknown", value: true }));
+  answered(
+    asker: NodeId,
+    transaction: TransactionId,
+    commit: boolean | null,
+    askedToCommit: boolean = false,
+  ): void {
+    if (commit === null) this.#emit(sendTo(asker, transaction, { $case: "unknown", value: askedToCommit }));
     else this.#emit(sendTo(asker, transaction, { $case: "outcome", value: commit }));
+  }
+
+  tellAge(asker: NodeId, transaction: TransactionId, since: number): void {
+    this.#emit(sendTo(asker, transaction, { $case: "decidesSince", value: since }));
   }
 
   lookedUp(asker: NodeId, registration: TransactionId, isRegistered: boolean): void {

@@ -33,6 +33,8 @@ export interface Branch {
   forcedTo: boolean | undefined;
   /** Whether the operator's decision is durable. Only then does the participant carry it out. */
   isForceStored?: boolean;
+  /** The deciding nodes have no decision to compare the operator's with. Each further request would add an entry to their log. */
+  isUnknown?: boolean;
 }
 
 /**

@@ -14,6 +14,8 @@ export interface Branch {
   incarnation: number | undefined;
   /** The participant has returned a result, and can check whether its results are still valid. */
   validates?: boolean;
+  /** How many of the operations were reads that have their lock. */
+  lockedReads?: number;
   /** A shared participant that has not voted. It may take its locks only when it prepares. */
   votesFirst?: boolean;
   /** The participant has no record of the commit, and fails to confirm it. */
@@ -28,6 +30,8 @@ export interface OpenTransaction {
   phase: "working" | "voting" | "proposing" | "promised" | "writing" | "committing";
   /** The superior coordinator's transaction that this transaction is part of. The superior decides. */
   readonly superior: TransactionId;
+  /** The gateway of this node, if the superior has other participants. It stands for them in the request to vote. */
+  gateway?: Site;
   /** The nodes that decide; empty if this coordinator decides alone. */
   members: readonly NodeId[];
   readonly branches: Map<string, Branch>;
@@ -50,6 +54,11 @@ export function acceptorsDecide({ id }: OpenTransaction): boolean {
 /** Until a participant is asked for its vote, the coordinator may abort alone in every protocol. */
 export function hasAskedForVotes({ branches }: OpenTransaction): boolean {
   return [...branches.values()].some(({ state }) => state !== "working");
+}
+
+/** Whether the transaction changes nothing and has all its locks, so that no vote depends on another. */
+export function hasOnlyLockedReads({ branches, gateway }: OpenTransaction): boolean {
+  return gateway === undefined && [...branches.values()].every((one) => one.lockedReads === one.operations);
 }
 
 export function awaitsFirstVotes({ branches }: OpenTransaction): boolean {

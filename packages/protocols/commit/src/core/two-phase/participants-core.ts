@@ -269,6 +269,7 @@ export class ParticipantsCore {
     const { names, node } = this.#options;
     for (const name of names) {
       const branch = this.#branchOf(name, transaction);
+      if (branch?.phase === "forced" && cause === "unknown") branch.isUnknown = true;
       if (branch?.phase !== "prepared") continue;
       if (isTakeover(name) && cause === "unregistered") this.#end(branch, "read-only");
       else this.#emit({ type: "unanswerable", transaction, site: { node, name }, cause });
@@ -492,7 +493,7 @@ export class ParticipantsCore {
       if (arbiterOf(transaction) === "acceptors")
         this.#messages.sendToCoordinator(name, transaction, { $case: "yes", value: false });
       if (backoff.count < 2) return;
-      this.#messages.terminate(branch, now);
+      if (!branch.isUnknown) this.#messages.terminate(branch, now);
       this.#messages.askPeers(branch);
     }
   }

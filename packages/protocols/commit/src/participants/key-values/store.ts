@@ -42,6 +42,8 @@ export interface StoreOptions {
 export class Store implements KeyValues {
   readonly name: string;
   readonly session: typeof keyValueSession = keyValueSession;
+  /** Tells the node that a `get` has its lock once it returns. */
+  readonly locksReads = true;
   readonly #options: StoreOptions;
   readonly #journal: StoreJournal | undefined;
   readonly #data: Map<string, string>;
@@ -133,7 +135,8 @@ export class Store implements KeyValues {
   async prepare(id: TransactionId, participants: readonly Site[]): Promise<"yes" | "read-only"> {
     const work = this.#works.get(id);
     if (work === undefined || work.wounded) throw new ConflictError(this.name);
-    if (work.changes.size === 0) {
+    // Other participants may take locks when they prepare. So a reader keeps its own until the decision, also over a crash.
+    if (work.changes.size === 0 && participants.length === 0) {
       this.#end(id);
       return "read-only";
     }

@@ -91,7 +91,7 @@ interface Work {
   missedKey: boolean;
 }
 
-class ReplicatedStore implements ReplicatedKeyValues {
+export class ReplicatedStore implements ReplicatedKeyValues {
   readonly name: string;
   readonly shared = true;
   readonly session: typeof keyValueSession = keyValueSession;
@@ -117,6 +117,15 @@ class ReplicatedStore implements ReplicatedKeyValues {
 
   async get<Value>(key: string): Promise<Value | undefined> {
     return parse(((await this.#log.read({ op: "get", key })) as Found).text) as Value | undefined;
+  }
+
+  /** The nodes that have this store's data. Other nodes may have another store with its name. */
+  get members(): NodeId[] {
+    // Not every replicated log reports its members.
+    const { voters, learners = [] } = this.#log.status() as Partial<
+      Record<"voters" | "learners", readonly NodeId[]>
+    >;
+    return [...(voters?.length ? voters : this.#options.voters), ...learners];
   }
 
   /** Returns transactions that were prepared a long time ago, because their node may have failed. */

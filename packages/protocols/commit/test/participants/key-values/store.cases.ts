@@ -126,3 +126,20 @@ test("cut keys of transactions stay distinct after a restart, and only a durable
     [{ reason: "refused" }, { status: "committed" }],
   );
 });
+
+test("a reader with other participants keeps its locks until the decision, also over a crash", async (t) => {
+  const world = new World({ seed: 1, nodes: 1, start: (host) => openKeyValues(host, { name: "store" }) });
+  await world.runFor(100);
+  await world.call("n1", (store) => store.perform(id(1), get));
+  t.is(await world.call("n1", (store) => store.prepare(id(1), [{ node: "b", name: "other" }])), "yes");
+  world.crash("n1");
+  world.start("n1");
+  await world.runFor(100);
+  let isWritten = false;
+  world.on("n1", (store) => void store.perform(id(0), put(1)).then(() => (isWritten = true)));
+  await world.runFor(100);
+  t.false(isWritten);
+  await world.call("n1", (store) => store.commit(id(1)));
+  await world.runFor(100);
+  t.true(isWritten);
+});

@@ -185,3 +185,14 @@ test("a vote belongs to the node that has stored it, and not to its coordinator"
   await participant.prepare(id(1), []);
   t.deepEqual([(await start("a")).found, (await start("b")).found], [[], [id(1)]]);
 });
+
+test("a reader with other participants keeps the file until the decision", async (t) => {
+  const { participant, query, rows } = await open(t, "CREATE TABLE x (key INTEGER PRIMARY KEY)");
+  await query(1, "SELECT * FROM x");
+  t.is(await participant.prepare(id(1), [{ node: "b", name: "other" }]), "yes");
+  t.deepEqual(rows("SELECT id FROM coterie_promises"), [[id(1)]]);
+  const writing = query(0, "INSERT INTO x VALUES (1)");
+  await participant.commit(id(1));
+  await writing;
+  t.deepEqual(rows("SELECT id FROM coterie_promises"), []);
+});
