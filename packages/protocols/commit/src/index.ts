@@ -33,6 +33,11 @@ export {
   type QueryResult,
 } from "./participants/postgres/postgres-session.ts";
 export { asPrismaAdapter, type PrismaAdapter } from "./participants/prisma/as-prisma-adapter.ts";
-export * from "./participants/replicated/replicated-key-values.ts";
+export {
+  openReplicatedKeyValues,
+  type ReplicatedKeyValues,
+  type ReplicatedKeyValuesHandle,
+  type ReplicatedKeyValuesOptions,
+} from "./participants/replicated/replicated-key-values.ts";
 export type { SqliteDatabase, SqliteStatement } from "./participants/sqlite/connection.ts";
 export { type SqliteOptions, sqlite } from "./participants/sqlite/sqlite.ts";
