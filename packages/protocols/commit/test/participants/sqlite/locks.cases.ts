@@ -196,3 +196,11 @@ test("a reader with other participants keeps the file until the decision", async
   await writing;
   t.deepEqual(rows("SELECT id FROM coterie_promises"), []);
 });
+
+test("a read-only connection takes part without a vote", async (t) => {
+  const { connect, start } = sharedFile(t);
+  await start("a");
+  const { participant, query } = await start("b", "shop", connect({ readOnly: true }));
+  t.like(await query(1, "SELECT n FROM x"), { rowCount: 1 });
+  t.is(await participant.prepare(id(1), [{ node: "b", name: "other" }]), "read-only");
+});

@@ -95,6 +95,8 @@ export class DatabaseFile {
   }
 
   damage() {
+    // The check of a full-text index uses its cached structure. Only a query notices another connection's write.
+    if (this.schema.hasSearch) this.own.exec("SELECT * FROM notes('apple')");
     return this.own
       .prepare("PRAGMA main.integrity_check")
       .all()
