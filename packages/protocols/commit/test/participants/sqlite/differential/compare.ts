@@ -103,7 +103,7 @@ class Twins {
     const contents = () => tested.contents({ hasRowids: false, homes: ["main"], database: tested.other });
     const before = contents();
     tested.tickets += 500;
-    if (text.includes(":") || attempt(() => tested.other.prepare(text).all({}, ...values)).error)
+    if (text.includes(":") || attempt(() => tested.other.prepare(text).run({}, ...values)).error)
       return undefined;
     this.log(`after the vote: ${text} ${inspect(values)}`);
     const after = contents();
@@ -121,8 +121,10 @@ class Twins {
     if (direct === undefined)
       return expectSame("the databases differ", tested.contents({ homes }), plain.contents({ homes }));
     const options = { hasRowids: false, homes: ["main"] };
-    const expected = [...plain.contents(options), ...direct.added];
-    expectSame("a write is lost", [...tested.contents(options), ...direct.removed], expected);
+    // An insertion without rows adds a counter of 0, which means the same as none.
+    const counted = (lines) => lines.filter((line) => !/sqlite_sequence.*integer 0$/.test(line));
+    const expected = counted([...plain.contents(options), ...direct.added]);
+    expectSame("a write is lost", counted([...tested.contents(options), ...direct.removed]), expected);
     if (
       this.schema.options.enableForeignKeyConstraints &&
       tested.brokenLinks() > plain.brokenLinks() + direct.brokenLinks
