@@ -42,7 +42,7 @@ function configuration(folder: string, uplink: string): string {
 }
 
 async function untilItAnswers(url: string, child: ChildProcess, output: () => string): Promise<void> {
-  for (const started = Date.now(); Date.now() - started < 60_000; ) {
+  for (const started = Date.now(); Date.now() - started < 60_000;) {
     if (child.exitCode !== null || child.signalCode !== null) break;
     const ready = await fetch(`${url}/-/ping`, { signal: AbortSignal.timeout(1000) }).catch(() => undefined);
     if (ready?.ok) return;

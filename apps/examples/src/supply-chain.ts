@@ -14,7 +14,7 @@ if (process.send === undefined) {
   const validators = secrets.map(({ id, publicKey }) => ({ id, publicKey }));
   for (const secret of secrets) fork(import.meta.filename).send({ ...secret, validators, run: Date.now() });
 } else
-  process
+  (process as NodeJS.EventEmitter)
     .once("disconnect", process.exit)
     .once("message", async ({ id, key, privateKey, validators, run }) => {
       const host = await createHost({ id, listen: peers[id]!, directory: `data/wheat/${run}/${id}`, peers });

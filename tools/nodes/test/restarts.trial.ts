@@ -149,7 +149,7 @@ for (const shards of [0, 3])
 
     const effects = new Map<string, number>();
     for await (const { key, version } of clients[0].store.entries({ prefix: "" })) effects.set(key, version);
-    for (let after: string | undefined = ""; after !== undefined; ) {
+    for (let after: string | undefined = ""; after !== undefined;) {
       const path = `/coterie/v1/jobs/calls?details=true&limit=100${after && `&after=${encodeURIComponent(after)}`}`;
       const page = await nodes[0].json("client", path, { headers, timeoutMs: 30_000 });
       for (const { details } of page.jobs) effects.set(details.input, (effects.get(details.input) ?? 0) + 1);

@@ -1,7 +1,7 @@
 // Loaded before every test file. Property tests use the same cases in every run, so that results are reproducible. FC_SEED=N
 // selects other cases, `FC_SEED=$RANDOM npm test` new cases in each run. A failure reports its seed. The nightly
 // workflow draws a fresh one.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { depth } from "./depth.ts";
 
 fc.configureGlobal({

@@ -1,5 +1,5 @@
 // For tests that draw their inputs: proves that the drawn inputs reached the rare cases that the test is about.
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 /** The rare situations that a test is meant to reach, such as "full", "expired" or "second page". */
 export class Situations<Name extends string> {

@@ -1,5 +1,5 @@
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Situations } from "../src/situations.ts";
 
 test("a situation is missed until the test reaches it, and an unlisted one is an error", (t) => {

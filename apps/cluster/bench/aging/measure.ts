@@ -172,7 +172,7 @@ export class Meter {
     const dropped = (): number => deliveries.dropped - before.dropped;
     const due = (): number => before.arrived + accepted - dropped();
     // A receiver learns of a loss only from the next message, so a pause is followed by one more call.
-    for (let pauses = 0; deliveries.isUsed && pauses < 3; ) {
+    for (let pauses = 0; deliveries.isUsed && pauses < 3;) {
       const { arrived } = deliveries;
       if (await this.#arrival(due(), 500)) break;
       if (deliveries.arrived > arrived) continue;

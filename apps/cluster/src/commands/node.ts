@@ -51,7 +51,7 @@ export async function node(
   await aborted(AbortSignal.any([signal, failed, supervisorEnded()]));
   logger.info("stopping");
   await running[Symbol.asyncDispose]();
-  if (process.connected) process.disconnect();
+  if (process.connected) process.disconnect?.();
   if (!failed.aborted) return;
   logger.fatal({ err: failed.reason }, "failed");
   throw failed.reason;

@@ -136,7 +136,7 @@ export class ReplicatedStore {
     const { to } = keysWithPrefix(keyIn(prefix));
     const found: KeyValue[] = [];
     let from = keyIn(prefix);
-    for (let revision = 0; ; ) {
+    for (let revision = 0; ;) {
       // After the first page, this node has applied the revision, so it can read the other pages without the leader.
       const consistency = revision === 0 ? "linearizable" : "stale";
       const page = await this.#read({ from, to }, pageMax, { ...wait, consistency, revision });

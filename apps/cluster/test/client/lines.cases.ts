@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { depth } from "@coterie/test-support";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type Line, linesOf, openText, type TextFileOptions } from "../../src/client/lines.ts";
 import { forEachConcurrently } from "../../src/client/pool.ts";
 

@@ -2,7 +2,7 @@ import { connect } from "node:net";
 import { gzipSync } from "node:zlib";
 import { depth } from "@coterie/test-support";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { StoreUnavailableError } from "../../src/errors.ts";
 import { createServer } from "../../src/http/server.ts";
 import { LocalStore } from "../support/local-store.ts";

@@ -51,7 +51,7 @@ test.serial("a node with another protocol is reported, and cannot become a membe
   await new StoreClient([urlOf(first!), urlOf(second!)], { timeoutMs: 60_000 }).put("key", "value");
 
   const advice = /n[12] runs on Paxos, and this node on Raft, .* on an empty folder, with the --consensus/;
-  for (let message = ""; !advice.test(message); ) {
+  for (let message = ""; !advice.test(message);) {
     const answer = (await (await fetch(`${urlOf(wrong!)}/readyz`)).json()) as { error: { message: string } };
     ({ message } = answer.error);
     await new Promise((resolve) => setTimeout(resolve, 20));

@@ -26,7 +26,7 @@ test.serial(
     await writeFile(file, `# Where they are today.\n${third!.listen}\n${second!.listen}\n`);
     const client = new StoreClient([`http://127.0.0.1:${third!.http.port}`], { timeoutMs: 60_000 });
     await client.put("key", "value");
-    for (let alive = 0; alive < 3; ) {
+    for (let alive = 0; alive < 3;) {
       alive = (await client.members()).filter(({ state }) => state === "alive").length;
       await new Promise((resolve) => setTimeout(resolve, 20));
     }

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { Machine } from "@coterie/store/internal/face";
 import { depth } from "@coterie/test-support";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Command, Condition, Entry, Outcome } from "../../src/gen/store.ts";
 import { StoreMigration } from "../../src/store/migration.ts";
 import { entryOut, outcomeOf, transactionOf } from "../../src/store/store-codec.ts";

@@ -19,8 +19,7 @@ const allKeys = names("key ", 1_000);
 const pingMs = 2_000;
 
 type Message =
-  | { readonly type: "ping" | "pong" }
-  | { readonly type: "get"; readonly key: string; readonly by: string };
+  { readonly type: "ping" | "pong" } | { readonly type: "get"; readonly key: string; readonly by: string };
 
 interface Node {
   readonly channel: Channel<Message>;

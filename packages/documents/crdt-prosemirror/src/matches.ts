@@ -100,7 +100,7 @@ export function commonEnds(shown: string, text: string): Match[] {
 /** Composes matches from the editor to a document with matches from that document to the text. */
 export function composeMatches(first: Matches, second: Matches): Match[] {
   const found: Match[] = [];
-  for (let i = 0, j = 0; i < first.length && j < second.length; ) {
+  for (let i = 0, j = 0; i < first.length && j < second.length;) {
     const [one, other] = [first[i]!, second[j]!];
     const from = Math.max(one.text, other.shown);
     const to = Math.min(one.text + one.length, other.shown + other.length);

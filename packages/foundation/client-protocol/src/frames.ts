@@ -155,7 +155,7 @@ export class FrameWriter {
 export function messagesIn(frame: Uint8Array): Required<Message>[] {
   const view = new DataView(frame.buffer, frame.byteOffset, frame.length);
   const messages: Required<Message>[] = [];
-  for (let at = 0; at < frame.length; ) {
+  for (let at = 0; at < frame.length;) {
     const end = at + headerBytes + view.getUint32(at + 9);
     if (end > frame.length || messages.length === frameMessagesMax) throw new RangeError("Malformed frame.");
     const ms = view.getUint32(at + 5);

@@ -50,9 +50,9 @@ export class FileCopies {
 
   async *#read(descriptor: StateReader, reader: SqliteFile, bytes: number): AsyncIterable<Uint8Array> {
     try {
-      for (let at = 0; at < bytes; ) {
+      for (let at = 0; at < bytes;) {
         const chunk = Buffer.alloc(Math.min(chunkBytes, bytes - at));
-        for (let filled = at === locked.at ? locked.bytes : 0; filled < chunk.length; ) {
+        for (let filled = at === locked.at ? locked.bytes : 0; filled < chunk.length;) {
           const bytesRead = await descriptor.read(at + filled, chunk.subarray(filled));
           if (bytesRead === 0) throw reader.damaged("it is cut off");
           filled += bytesRead;
@@ -114,7 +114,7 @@ export async function rewrite(disk: StateDisk, path: string): Promise<void> {
   const reader = disk.openReader(path);
   async function* chunks(): AsyncIterable<Uint8Array> {
     const chunk = new Uint8Array(chunkBytes);
-    for (let at = 0; ; ) {
+    for (let at = 0; ;) {
       const count = await reader.read(at, chunk);
       if (count === 0) return;
       at += count;

@@ -92,7 +92,7 @@ export class KeyIndex {
 
   #pathTo(key: Bytes, fromDisk: boolean = false): Path {
     const path: Path = [];
-    for (let node = this.#node(this.#rootId, this.#rootChecksum, fromDisk); ; ) {
+    for (let node = this.#node(this.#rootId, this.#rootChecksum, fromDisk); ;) {
       const at = positionIn(node, key);
       path.push({ node, at });
       if (node.isLeaf) return path;

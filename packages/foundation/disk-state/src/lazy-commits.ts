@@ -211,7 +211,7 @@ export class LazyCommits {
   #sweep(): boolean {
     for (let i = 0; i < sweepsMin; i++) if (!this.#state.sweep?.()) return false;
     const disk = SqliteFile.diskOf(this.#state.file);
-    for (const end = disk.workTime() + sweepMs; this.#state.sweep?.(); )
+    for (const end = disk.workTime() + sweepMs; this.#state.sweep?.();)
       if (disk.workTime() >= end) return true;
     return false;
   }

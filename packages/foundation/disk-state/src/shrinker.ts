@@ -188,7 +188,7 @@ export class Shrinker {
   async #writeInSteps(write: () => boolean): Promise<void> {
     const { commits } = this.#parts;
     const callBytes = 2 * pagesAtOnce * this.#pragma("page_size");
-    for (let hasMore = true; hasMore && !this.#isStopped && !this.#hasReaders; ) {
+    for (let hasMore = true; hasMore && !this.#isStopped && !this.#hasReaders;) {
       const free = await freeBytesAt(this.#file);
       const room = free + this.#logBytes;
       if (room < roomBytesMin) throw lackOfRoom(roomBytesMin);
@@ -212,7 +212,7 @@ export class Shrinker {
     try {
       await this.#disk.remove(newPath);
       await rebuild.open();
-      for (let synced = 0; !rebuild.isScanned && !this.#isStopped; ) {
+      for (let synced = 0; !rebuild.isScanned && !this.#isStopped;) {
         await this.#between(async () => {
           await this.#copyChanges(rebuild);
           this.#step(() => rebuild.copyRow());
@@ -225,7 +225,7 @@ export class Shrinker {
       rebuild.seal();
       await this.#disk.syncFile(newPath);
       await this.#prepareCheckpoint();
-      for (let isDone = false; !isDone && !this.#isStopped && !this.#hasReaders; )
+      for (let isDone = false; !isDone && !this.#isStopped && !this.#hasReaders;)
         await this.#between(async () => {
           // A batch that has spoiled the first attempt waits for this work, so none can spoil the second.
           isDone = (await this.#switchTo(rebuild)) || (await this.#switchTo(rebuild));

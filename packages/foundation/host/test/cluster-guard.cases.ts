@@ -1,6 +1,6 @@
 import { Situations, swarm } from "@coterie/test-support/situations";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ClusterGuard } from "../src/cluster-guard.ts";
 import {
   type ClusterIdentity,
@@ -54,7 +54,7 @@ function link(from: Node, to: Node): string | undefined {
 }
 
 function spread(nodes: readonly Node[]): void {
-  for (let said = true; said; ) {
+  for (let said = true; said;) {
     said = false;
     for (const node of nodes)
       for (const [peer, text] of node.announced.splice(0)) {

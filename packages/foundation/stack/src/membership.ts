@@ -69,7 +69,7 @@ async function joinOnce(pieces: Pieces, wait: Wait): Promise<void> {
     if (!part.opened && !roster.hasData) await catchUp(pieces, part, sources, wait);
   // A part may open during any step. Once this loop has ended, it catches up by itself.
   const due = (): OpeningPart[] => parts.running.filter(({ opened, isBehind }) => opened && !isBehind);
-  for (const done = new Set<OpeningPart>(); ; ) {
+  for (const done = new Set<OpeningPart>(); ;) {
     const part = due().find((one) => !done.has(one));
     if (part === undefined) break;
     await catchUp(pieces, part, sources, wait);

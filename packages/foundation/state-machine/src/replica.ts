@@ -14,8 +14,7 @@ import { joined } from "./values/values.ts";
 
 /** A state machine in memory or on disk. */
 export type AnyStateMachine<Command, Result, Query, Answer> =
-  | StateMachine<Command, Result, Query, Answer>
-  | OnDiskStateMachine<Command, Result, Query, Answer>;
+  StateMachine<Command, Result, Query, Answer> | OnDiskStateMachine<Command, Result, Query, Answer>;
 
 /** The result of applying a log entry. */
 export type Outcome<Result> =

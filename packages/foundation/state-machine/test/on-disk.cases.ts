@@ -2,7 +2,7 @@ import { deepStrictEqual } from "node:assert/strict";
 import { depth, isShort } from "@coterie/test-support";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   type AppliedPosition,
   encodeCommand,

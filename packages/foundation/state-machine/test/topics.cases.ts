@@ -1,6 +1,6 @@
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { sortedPage, Topics } from "../src/index.ts";
 
 /** The rule itself: `*` matches one word, `#` any number of words. */

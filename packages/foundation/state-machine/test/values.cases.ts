@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { runInNewContext } from "node:vm";
 import { anyCharacter } from "@coterie/test-support/situations";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { json, NotKeptError, ValueFormatError, values } from "../src/index.ts";
 
 const codec = values<unknown>();

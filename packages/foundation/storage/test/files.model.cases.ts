@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { depth, isShort } from "@coterie/test-support";
 import { Situations, swarm } from "@coterie/test-support/situations";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { openAtomicFile, openCompactingJournal, openMirroredFile, openSnapshots } from "../src/index.ts";
 import { CrashDisk, chance } from "./support/crash-disk.ts";
 import { idle, slowDisk, turns } from "./support/slow-disk.ts";

@@ -1,5 +1,5 @@
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type Disk, memoryDisk, openSnapshots, type Snapshot, type SnapshotStore } from "../src/index.ts";
 import { CrashDisk, chance } from "./support/crash-disk.ts";
 

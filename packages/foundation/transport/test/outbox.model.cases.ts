@@ -3,7 +3,7 @@ import { setImmediate as turn } from "node:timers/promises";
 import { channelId } from "@coterie/node-kit/wire";
 import { Situations, swarm } from "@coterie/test-support/situations";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Counters } from "../src/metrics.ts";
 import { Outbox, outboxLimits } from "../src/outbox/outbox.ts";
 import { frameBytes } from "../src/wire/frame.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 /** A few ids, so that vectors often overlap, including some that break naive code. */
 export const ids: readonly string[] = [
@@ -48,7 +48,7 @@ export function* damaged(bytes: Uint8Array): IterableIterator<Uint8Array> {
 export function forgedCheck(...parts: number[][]): number {
   let value = 0x811c9dc5 | 0;
   for (const part of parts) {
-    for (let rest = part; rest.length > 0; ) {
+    for (let rest = part; rest.length > 0;) {
       const take = rest.length >= 4 ? 4 : 1;
       const word = rest.slice(0, take).reduce((sum, byte, i) => sum + byte * 256 ** i, 0) | 0;
       value = Math.imul(value ^ word, 0x9e3779b1);

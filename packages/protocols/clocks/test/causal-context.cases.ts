@@ -1,5 +1,5 @@
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { assertReplicas } from "../src/context/replica-sets.ts";
 import {
   type CausalContext,

@@ -1,5 +1,5 @@
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type CausalMessage, compare, createCausalDelivery, versionVector } from "../src/index.ts";
 
 const members = ["a", "b", "c", "d"];

@@ -1,6 +1,6 @@
 import { origins } from "@coterie/test-support/situations";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   compare,
   createHybridClock,

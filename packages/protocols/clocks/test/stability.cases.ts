@@ -1,5 +1,5 @@
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { compare, createStabilityTracker, type VersionVector, versionVector } from "../src/index.ts";
 
 const members = ["a", "b", "c"];

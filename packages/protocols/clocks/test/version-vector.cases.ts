@@ -1,5 +1,5 @@
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { compare, type Ordering, type VersionVector, versionVector } from "../src/index.ts";
 import { Roster } from "../src/vector/roster.ts";
 import { counter, dots, id, ids, type Model, model } from "./arbitraries.ts";

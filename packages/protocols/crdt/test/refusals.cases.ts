@@ -3,7 +3,7 @@
 
 import { depth, isShort } from "@coterie/test-support";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   boundedCounter,
   createDocument,

@@ -33,7 +33,7 @@ export class Hosts {
     const at = (name: string): number => this.#hostOf.get(name)!;
     const tree = new Map<number, number>();
     for (const member of members)
-      for (let name = member; name !== root && !tree.has(at(name)); ) {
+      for (let name = member; name !== root && !tree.has(at(name));) {
         const delay = (node: string): number => this.#network.delay(at(name), at(node));
         const parent = parentOf(placed(name), id, this.#ring, isNear ? delay : undefined)!;
         tree.set(at(name), at(parent));

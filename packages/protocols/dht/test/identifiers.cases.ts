@@ -1,5 +1,5 @@
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { after, distance, identifierOf, isBetween, isUpTo } from "../src/core/identifiers.ts";
 import { MemberPlacement } from "../src/core/placement/member-placement.ts";
 

@@ -106,9 +106,7 @@ export interface RumorsOptions<Message> {
  * their neighbors.
  */
 export type Forwarding =
-  | { readonly probability: number }
-  | { readonly byDegree: number }
-  | { readonly byTheirDegree: number };
+  { readonly probability: number } | { readonly byDegree: number } | { readonly byTheirDegree: number };
 
 /** Options of `createFlooding`. */
 export interface FloodingOptions<Message> {

@@ -1,7 +1,7 @@
 import { depth } from "@coterie/test-support";
 import { anyCharacter } from "@coterie/test-support/situations";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   CapacityError,
   DuplicateNodeError,

@@ -1,7 +1,7 @@
 import { runInNewContext } from "node:vm";
 import { anyCharacter } from "@coterie/test-support/situations";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { KeyHash } from "../src/hash/key.ts";
 import { negativeLog, toUnitInterval } from "../src/hash/logarithm.ts";
 import { cellStart, mix, scale } from "../src/hash/mix.ts";

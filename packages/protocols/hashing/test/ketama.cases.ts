@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { needs } from "@coterie/test-support";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { BoundedLoads, Ketama, type Key, type Node, planKeys, planMigration } from "../src/index.ts";
 import { countKeys, nodeIds } from "./strategies.ts";
 

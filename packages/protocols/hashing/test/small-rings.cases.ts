@@ -1,5 +1,5 @@
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { HashRing, NoNodesError } from "../src/index.ts";
 
 test("a small ring takes no memory for a table until it has served many lookups", (t) => {

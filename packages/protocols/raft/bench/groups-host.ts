@@ -31,12 +31,7 @@ export interface Sample {
 }
 
 export type Answer =
-  | { readonly address: string }
-  | { readonly ms: number }
-  | Sample
-  | Figures
-  | number
-  | null;
+  { readonly address: string } | { readonly ms: number } | Sample | Figures | number | null;
 
 type Member = Raft<Uint8Array, Uint8Array, null, null>;
 

@@ -95,7 +95,7 @@ export class Servers implements AsyncDisposable {
 
 /** Resolves once the server answers a read. */
 async function answers(url: string): Promise<void> {
-  for (const until = performance.now() + 60_000; ; )
+  for (const until = performance.now() + 60_000; ;)
     try {
       using client = new Client(url);
       await client.call("KV/Range", wire.RangeRequest, wire.RangeResponse, { key: Buffer.from("ready") });

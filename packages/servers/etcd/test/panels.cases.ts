@@ -50,7 +50,7 @@ test.serial(
     const [keys, leases] = etcdPanels(backend.store);
     const list = async () => {
       const revisions = new Map();
-      for (let after = ""; after !== undefined; ) {
+      for (let after = ""; after !== undefined;) {
         const { rows, next } = await keys.rows({ search: "", after, limit: 1 });
         for (const { id, revision } of rows) revisions.set(id, revision);
         after = next;

@@ -118,7 +118,7 @@ export class Servers implements AsyncDisposable {
 }
 
 async function answers(address: string): Promise<void> {
-  for (const until = performance.now() + 60_000; ; ) {
+  for (const until = performance.now() + 60_000; ;) {
     try {
       await using client = await Client.connect(address);
       if (client.session !== 0n) return await client.close();

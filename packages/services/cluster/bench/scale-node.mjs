@@ -121,7 +121,7 @@ const orders = {
     if (name === "store") for await (const _ of (await cluster.store()).entries({ prefix: "keys/" })) count++;
     else {
       const tasks = await cluster.tasks();
-      for (let after; count === 0 || after !== undefined; ) {
+      for (let after; count === 0 || after !== undefined;) {
         const page = await tasks.search({
           name: "mail",
           status: name === "delayed" ? "delayed" : "waiting",

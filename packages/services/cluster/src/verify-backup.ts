@@ -139,7 +139,7 @@ function limited<Value>(
 export async function findProblems(root: Archive, id?: number): Promise<string[]> {
   const branches = await openBranches(root);
   const problems: string[] = [];
-  for (let next = id ?? defaultBranch(branches)?.id; ; ) {
+  for (let next = id ?? defaultBranch(branches)?.id; ;) {
     const branch = branches.find((one) => one.id === next);
     if (!branch) throw noBase(root);
     const start = branch.head?.header.branch;

@@ -54,7 +54,7 @@ test("children are listed in pages, in order, each once", (t) => {
   const all = Array.from({ length: 25 }, (_, i) => `n${(i * 7) % 25}`);
   for (const name of all) write(`/many/${name}`);
   const seen: string[] = [];
-  for (let after: string | undefined; ; ) {
+  for (let after: string | undefined; ;) {
     const page = machine.query({ type: "list", path: "/many", after, limit: 10 }) as {
       names: string[];
       next: string | undefined;

@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { needs } from "@coterie/test-support";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { leafHash, nodeHash } from "../src/core/merkle/hashes.ts";
 import { type Hash, MerkleTree, verifyConsistency, verifyInclusion } from "../src/index.ts";
 

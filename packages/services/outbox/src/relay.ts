@@ -109,7 +109,7 @@ export class TableRelay implements Relay {
     };
     // The caller may be about to begin a transaction.
     await pause(0);
-    for (let pauseMs = pauseMsMin; !ends.some(({ aborted }) => aborted); ) {
+    for (let pauseMs = pauseMsMin; !ends.some(({ aborted }) => aborted);) {
       const seen = this.#written.count;
       try {
         if (await this.#relayBatch()) {

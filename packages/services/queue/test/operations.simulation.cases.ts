@@ -63,7 +63,7 @@ test("queues are listed in pages, and reading creates none", (context) =>
     for (const call of [() => none.counts(), () => none.list(), () => none.pause()])
       t.is(await call().catch(({ code }) => code), "QUEUE_NONE");
     const pages = [];
-    for (let after = ""; after !== undefined; ) {
+    for (let after = ""; after !== undefined;) {
       const { queues, next } = await a.list({ after, limit: 2, search: "1" });
       pages.push(queues.map(({ name }) => name).join());
       after = next;

@@ -89,7 +89,7 @@ export async function startMember(
 }
 
 export async function watchAll({ store, told }: Member): Promise<void> {
-  for (let from = 2; ; ) {
+  for (let from = 2; ;) {
     try {
       for await (const change of store.watch({}, { from })) told.push(change);
     } catch (error) {

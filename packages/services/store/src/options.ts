@@ -5,16 +5,7 @@ const wait: readonly string[] = ["timeoutMs", "signal"];
 const read: readonly string[] = [...wait, "revision", "consistency", "maxStalenessMs"];
 
 type Call =
-  | "get"
-  | "put"
-  | "delete"
-  | "range"
-  | "entries"
-  | "txn"
-  | "watch"
-  | "lease"
-  | "compact"
-  | "historyId";
+  "get" | "put" | "delete" | "range" | "entries" | "txn" | "watch" | "lease" | "compact" | "historyId";
 
 /** The options of each call. */
 const names: Readonly<Record<Call, readonly string[]>> = {

@@ -1,5 +1,5 @@
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { defineTask, leastLoaded } from "../src/index.ts";
 import { remoteTasks } from "../src/remote.ts";
 import { start } from "./support/client-world.ts";

@@ -53,7 +53,7 @@ async function load(clients: number, durationMs: number): Promise<Load> {
   let next = 0;
   let done = 0;
   const client = async (): Promise<void> => {
-    for (let now = began; now < began + durationMs; ) {
+    for (let now = began; now < began + durationMs;) {
       await logs[next++ % logs.length]!.propose(command, wait);
       const then = performance.now();
       done++;

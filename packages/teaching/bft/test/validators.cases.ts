@@ -1,5 +1,5 @@
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ValidatorSet } from "../src/core/validators.ts";
 
 const set = (...powers: number[]): ValidatorSet =>

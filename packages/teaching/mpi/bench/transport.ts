@@ -49,4 +49,4 @@ for (const bytes of sizes) {
   figures[`round trip of ${bytes} bytes`] = ((performance.now() - began) * 1_000) / turns;
 }
 if (rank === 0) console.log(JSON.stringify(figures));
-process.disconnect();
+process.disconnect?.();

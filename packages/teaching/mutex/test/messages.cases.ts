@@ -15,7 +15,7 @@ function messagesOf(Core: new (options: MutexCoreOptions) => MutexCore, n: numbe
   );
   let inside = false;
   const carry = (): void => {
-    for (let moved = true; moved; ) {
+    for (let moved = true; moved;) {
       moved = false;
       for (const [from, core] of cores)
         for (const effect of core.drain()) {

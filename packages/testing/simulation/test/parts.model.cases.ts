@@ -2,7 +2,7 @@
 import { seededRandom } from "@coterie/host";
 import { Situations, swarm } from "@coterie/test-support/situations";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { SparseBytes } from "../src/disk/bytes.ts";
 import { calmDisk, Platter } from "../src/disk/platter.ts";
 import { EventQueue } from "../src/time/queue.ts";

@@ -20,7 +20,7 @@ export async function load(
   const latencies: number[] = [];
   let next = 0;
   const client = async (): Promise<void> => {
-    for (let now = performance.now(); now < end; ) {
+    for (let now = performance.now(); now < end;) {
       await call(next++);
       const done = performance.now();
       if (now >= counted && done <= end) latencies.push(done - now);

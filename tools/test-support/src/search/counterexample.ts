@@ -73,7 +73,7 @@ export function shorten(
   };
   let steps = all;
   // Begins with long stretches, and ends when no single step can go.
-  for (let size = Math.ceil(steps.length / 2); size > 0; ) {
+  for (let size = Math.ceil(steps.length / 2); size > 0;) {
     const before = steps;
     for (let at = steps.length - size; at >= 0; at = Math.min(at, steps.length) - size)
       steps = replay(steps.toSpliced(at, size)) ?? steps;

@@ -57,7 +57,7 @@ export function startClients(
   };
   const run = async (number: number): Promise<void> => {
     const own = new StoreClient(urls, { first: number, timeoutMs });
-    for (let name = 0; !stopped; ) {
+    for (let name = 0; !stopped;) {
       const input = draw();
       const client = stays
         ? own

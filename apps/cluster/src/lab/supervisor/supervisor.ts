@@ -73,7 +73,7 @@ export class Supervisor implements AsyncDisposable {
   /** Waits for a leader, and resolves with its status. Throws `NodeStartError` after `readyTimeoutMs`. */
   async leader(): Promise<Status> {
     const timeoutMs = this.#options.readyTimeoutMs ?? 60_000;
-    for (const began = Date.now(); Date.now() - began < timeoutMs; ) {
+    for (const began = Date.now(); Date.now() - began < timeoutMs;) {
       if (this.running.length === 0) throw new NodeStartError("no node is running");
       const leaders = (await this.statuses()).filter((status) => status?.role === "leader");
       const newest = leaders.sort((a, b) => b!.term - a!.term)[0];

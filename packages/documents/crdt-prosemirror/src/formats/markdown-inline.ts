@@ -99,7 +99,7 @@ export class InlineWriter {
   /** The mark that spans the most nodes is written outermost. */
   #run(nodes: readonly Node[], withTags: boolean, isOneLine: boolean): string {
     const parts: string[] = [];
-    for (let from = 0; from < nodes.length; ) {
+    for (let from = 0; from < nodes.length;) {
       let [outer, to]: [Mark | undefined, number] = [undefined, from + 1];
       for (const mark of nodes[from]!.marks.filter((mark) => !this.#isCode(mark))) {
         let end = from + 1;

@@ -171,7 +171,7 @@ export class DocumentReader {
 
   #children(blocks: readonly Block[], depth: number): Node[] {
     const children: Node[] = [];
-    for (let from = 0; from < blocks.length; ) {
+    for (let from = 0; from < blocks.length;) {
       const block = blocks[from]!;
       const container = block.format.in?.[depth];
       let to = from + 1;

@@ -58,7 +58,7 @@ export function stepBetween(old: RenderedDocument, next: RenderedDocument): Remo
   };
   let [i, j, start, newStart] = [0, 0, 0, 0];
   for (const match of composeMatches(old.matches, invertMatches(next.matches)))
-    for (let done = 0; done < match.length; ) {
+    for (let done = 0; done < match.length;) {
       while (start + old.sources[i]!.length <= match.shown + done) start += old.sources[i++]!.length;
       while (newStart + next.sources[j]!.length <= match.text + done) newStart += next.sources[j++]!.length;
       const [leaf, newLeaf] = [old.leaves[i]!, next.leaves[j]!];

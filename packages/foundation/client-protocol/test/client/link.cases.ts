@@ -266,7 +266,7 @@ test("a link forgets the refusals of other nodes when its own node answers again
     const held = [];
     wire.far.send = (frame) => held.push(frame);
     const call = link.call("test.echo", i);
-    for (const before = dials; dials === before; ) await clock.pass(50);
+    for (const before = dials; dials === before;) await clock.pass(50);
     wire.far.send = send;
     for (const frame of held) send(frame);
     t.is(await until(call), i);

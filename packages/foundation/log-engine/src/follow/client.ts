@@ -92,7 +92,7 @@ export class LogClient implements Disposable {
    */
   async listen(next: () => Uint8Array, heard: (answer: Uint8Array) => void): Promise<void> {
     const members = this.#members;
-    for (let failures = 0; !members.closed.aborted; ) {
+    for (let failures = 0; !members.closed.aborted;) {
       const member = members.current;
       try {
         const {

@@ -172,7 +172,7 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
   async #follow(): Promise<void> {
     const { closed } = this.#members;
     let failedRestores = 0;
-    for (let refusals = 0; !closed.aborted; ) {
+    for (let refusals = 0; !closed.aborted;) {
       const member = this.#members.current;
       try {
         if (this.#applied === undefined) await this.#copyFrom(member);

@@ -272,7 +272,7 @@ export class GroupJournal {
    */
   async read(from: number, to: number, bytesMax: number): Promise<Entry[]> {
     const entries: Entry[] = [];
-    for (let room = bytesMax; room > 0 && from + entries.length <= to; ) {
+    for (let room = bytesMax; room > 0 && from + entries.length <= to;) {
       const place = this.#placeOf(from + entries.length);
       if (place === undefined) break;
       // Each group reads its first entry alone at each start. A full read would get a short log twice.

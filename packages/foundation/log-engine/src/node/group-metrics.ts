@@ -10,13 +10,7 @@ export type MeasuredLog = Pick<
 >;
 
 type GroupGauge =
-  | "has_leader"
-  | "is_leader"
-  | "term"
-  | "voters"
-  | "commit_index"
-  | "applied_index"
-  | "pending_writes";
+  "has_leader" | "is_leader" | "term" | "voters" | "commit_index" | "applied_index" | "pending_writes";
 
 /** What a member knows of its group, as plain data. */
 export interface GroupMeasurement {

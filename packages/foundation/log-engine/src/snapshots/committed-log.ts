@@ -104,7 +104,7 @@ export class CommittedLog {
    */
   async *storedAfter(index: number): AsyncGenerator<unknown> {
     const { lastIndex } = this.#progress().log as Log;
-    for (let next = index + 1; next <= lastIndex; ) {
+    for (let next = index + 1; next <= lastIndex;) {
       const entries = await this.#opened.durable.journal.read(next, lastIndex, 2 ** 20);
       if (entries.length === 0) return;
       yield* entries.map((entry) => this.commandOf(entry)).filter((command) => command !== undefined);

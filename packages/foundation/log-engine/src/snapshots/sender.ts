@@ -151,7 +151,7 @@ export class SnapshotSender {
     const begin = this.#acknowledged;
     const unacknowledged: { readonly end: number; readonly bytes: number }[] = [];
     // A read beyond the end would look like damage.
-    for (let offset = Math.min(begin, this.#bytes); this.#goesOn(); ) {
+    for (let offset = Math.min(begin, this.#bytes); this.#goesOn();) {
       const now = this.#clock.now();
       while (unacknowledged.length > 0 && unacknowledged[0]!.end <= this.#acknowledged)
         window.consumed(unacknowledged.shift()!.bytes, now);

@@ -1,5 +1,5 @@
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Log, sizeOf } from "../../src/core/log.ts";
 import { LogReader } from "../../src/core/log-reader.ts";
 

@@ -1,6 +1,6 @@
 import { origins, swarm } from "@coterie/test-support/situations";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Column } from "../../src/core/column.ts";
 import { Log, sizeOf } from "../../src/core/log.ts";
 import type { Entry } from "../../src/index.ts";

@@ -1,7 +1,7 @@
 import { depth, isShort } from "@coterie/test-support";
 import { Situations, swarm } from "@coterie/test-support/situations";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Log, logStart, positionOf } from "../../src/core/log.ts";
 import { Persistence } from "../../src/core/persistence.ts";
 import { Recovery } from "../../src/core/recovery.ts";

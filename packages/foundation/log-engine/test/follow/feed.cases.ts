@@ -90,7 +90,7 @@ test("a follower that lacks several pages of commands receives all of them, also
   for (const length of lengths)
     feed.machine.apply(new Uint8Array(length), { index: ++appliedIndex, time: 0 });
   const pages: (readonly number[])[] = [];
-  for (let after = 0; after < appliedIndex; ) {
+  for (let after = 0; after < appliedIndex;) {
     const news = feed.after(after)!;
     pages.push(indexes(news)!);
     t.is(news.upTo, news.commands.at(-1)!.index);

@@ -1,5 +1,5 @@
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import * as errors from "../../src/errors.ts";
 import { SnapshotMessage } from "../../src/gen/log.ts";
 import { batchesOf, weighSnapshot } from "../../src/groups/batch.ts";

@@ -1,6 +1,6 @@
 import type { Cancel, Clock } from "@coterie/host";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { SharedTimer } from "../../src/groups/shared-timer.ts";
 
 /** A clock that only the test moves, and that counts its timers. */

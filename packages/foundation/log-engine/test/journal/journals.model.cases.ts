@@ -5,7 +5,7 @@ import { idle, slowDisk, turns } from "@coterie/storage/test/slow-disk";
 import { depth, isShort } from "@coterie/test-support";
 import { origins, Situations, swarm } from "@coterie/test-support/situations";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { logStart } from "../../src/core/log.ts";
 import * as errors from "../../src/errors.ts";
 import { EntryKind } from "../../src/gen/log.ts";

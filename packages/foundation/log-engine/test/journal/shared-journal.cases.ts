@@ -167,7 +167,7 @@ test("a share reads its records from any position, between those of other groups
   }
   const share = room.share("a");
   const read: string[] = [];
-  for (let at = positions[3]!; at < share.end; ) {
+  for (let at = positions[3]!; at < share.end;) {
     const excerpt = (await share.read(at, 10))!;
     read.push(...excerpt.records.map(text));
     at = excerpt.next;

@@ -5,7 +5,10 @@ import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 
 /** `_httpMessage` is the response that is being sent. */
-type ServedSocket = Socket & { readonly server?: Server; readonly _httpMessage?: ServerResponse | null };
+type ServedSocket = Socket & {
+  readonly server: Server | null;
+  readonly _httpMessage?: ServerResponse | null;
+};
 
 /** Several listeners may decline one request, also from different copies of this package. */
 const declined = Symbol.for("coterie.declinedUpgrade");
@@ -28,7 +31,7 @@ export function isOnlyUpgradeListener({ socket }: IncomingMessage, listener: unk
 export function declineUpgrade(request: IncomingMessage, stream: Duplex, head: Buffer): void {
   if (declined in request) return;
   Object.assign(request, { [declined]: true });
-  const socket: ServedSocket = request.socket;
+  const socket = request.socket as ServedSocket;
   const { server } = socket;
   if (!server?.listenerCount("request")) return refuseUpgrade(stream, "404 Not Found");
   // If the length were among the dropped headers, the body would be read as another request.

@@ -1,5 +1,5 @@
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { CallTable } from "../../src/rpc/call-table.ts";
 
 type Step = { readonly add: true } | { readonly add: false; readonly which: number };

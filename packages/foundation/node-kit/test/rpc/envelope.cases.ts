@@ -1,5 +1,5 @@
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Envelope, Kind } from "../../src/gen/rpc.ts";
 import { envelope, envelopeCodec } from "../../src/rpc/envelope.ts";
 import { jsonCodec } from "../../src/wire/json.ts";

@@ -1,7 +1,7 @@
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
 import { anyCharacter } from "@coterie/test-support/situations";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { withLentFields } from "../../src/wire/restore-lent.ts";
 import { FastWriter } from "../../src/wire/writer.ts";
 

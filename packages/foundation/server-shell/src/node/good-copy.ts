@@ -40,7 +40,7 @@ export async function awaitGoodCopy(damage: Error, search: GoodCopySearch): Prom
   const endProblem = health ? health.impair(text, { isDamage: true }) : void warn(text);
   const began = clock.now();
   try {
-    for (let warnAt = began + warnAfterMs; !(await othersHaveMajority(search)); ) {
+    for (let warnAt = began + warnAfterMs; !(await othersHaveMajority(search));) {
       if (search.isAlone() && clock.now() >= began + searchMs) {
         damage.message += ` (Node ${id} has found no other node with a good copy, and has changed nothing. Start the other nodes, or restore a backup into an empty folder.)`;
         throw damage;

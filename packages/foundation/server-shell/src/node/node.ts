@@ -52,7 +52,7 @@ export class RunningNode implements AsyncDisposable {
     openParts: (node: RunningNode) => Promise<void>,
   ): Promise<RunningNode> {
     const needsAllFounders = !beginsWithMajority();
-    for (let wasDiscarded = false; ; ) {
+    for (let wasDiscarded = false; ;) {
       const node = new RunningNode(await createHost(options.host), options, needsAllFounders);
       const { disk, failed } = node.host;
       try {

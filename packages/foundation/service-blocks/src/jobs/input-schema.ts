@@ -7,8 +7,7 @@ interface SchemaIssue {
 }
 
 type SchemaResult<Out> =
-  | { readonly value: Out; readonly issues?: undefined }
-  | { readonly issues: readonly SchemaIssue[] };
+  { readonly value: Out; readonly issues?: undefined } | { readonly issues: readonly SchemaIssue[] };
 
 /** A schema of Zod, Valibot, ArkType or another library that implements version 1 of https://standardschema.dev. */
 export interface StandardSchema<In = unknown, Out = In> {

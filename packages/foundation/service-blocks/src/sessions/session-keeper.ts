@@ -218,7 +218,7 @@ export class SessionKeeper<Command, Result, Renewal> {
     this.#isRenewingNow = true;
     // Waits until the current command is applied, so that the renewal reports all of its effects.
     await null;
-    for (let sent = 0; sent !== this.#urgent && this.#session !== undefined && !this.#failure; ) {
+    for (let sent = 0; sent !== this.#urgent && this.#session !== undefined && !this.#failure;) {
       sent = this.#urgent;
       await this.#renew(this.#session);
     }

@@ -108,7 +108,7 @@ export class PieceWriter {
 
   bytes(bytes: Uint8Array): void {
     this.varint(bytes.length);
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       this.#room(Math.min(bytes.length - at, pieceBytesMax));
       const room = this.#piece.length - this.#at;
       const part = at === 0 && bytes.length <= room ? bytes : bytes.subarray(at, at + room);

@@ -15,7 +15,7 @@ export function lacksDescriptor(error: unknown): boolean {
 
 /** Repeats a call that opens a file until it gets a descriptor. Unlike a failed write, such a failure has changed nothing. */
 export async function withDescriptor<Result>(open: () => Promise<Result>): Promise<Result> {
-  for (let waitedMs = 0; ; ) {
+  for (let waitedMs = 0; ;) {
     try {
       return await open();
     } catch (error) {

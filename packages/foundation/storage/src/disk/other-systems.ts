@@ -13,7 +13,7 @@ const inUse: readonly (string | undefined)[] = ["EPERM", "EACCES", "EBUSY"];
  * handles are closed soon, and the failed call has changed nothing, so it is repeated.
  */
 export async function onceUnused(change: () => Promise<void>): Promise<void> {
-  for (let waitedMs = 0; ; ) {
+  for (let waitedMs = 0; ;) {
     try {
       return await change();
     } catch (error) {

@@ -63,7 +63,7 @@ export async function* readBody(
     if (before.length < frameHeaderBytes) throw damaged("the file is cut off");
     sum = new DataView(before.buffer, before.byteOffset).getUint32(4, true);
   }
-  for (let bodyBytes = skipped * frameContentMax; ; ) {
+  for (let bodyBytes = skipped * frameContentMax; ;) {
     const bytes = await file.read(at, frameHeaderBytes + frameContentMax);
     if (bytes.length < frameHeaderBytes) throw damaged("the file is cut off");
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);

@@ -1,6 +1,6 @@
 import { crc32 } from "node:zlib";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { checksum } from "../../src/journal/checksum.ts";
 
 test("the checksum equals that of zlib for any length, offset and starting value", (t) => {

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { depth, isShort } from "@coterie/test-support";
 import { origins, Situations, swarm } from "@coterie/test-support/situations";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { peekJournal } from "../../src/index.ts";
 import { frameBytes } from "../../src/journal/format.ts";
 import { createSegment } from "../../src/journal/segments/segment.ts";

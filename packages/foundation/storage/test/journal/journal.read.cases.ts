@@ -1,12 +1,12 @@
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type Journal, memoryDisk } from "../../src/index.ts";
 import { numberOf, openNumbered, record } from "../support/records.ts";
 
 /** Numbers of the records from `position` to the end, read in pieces of `bytesMax`. */
 async function readOn(journal: Journal, position: number, bytesMax: number): Promise<number[]> {
   const numbers: number[] = [];
-  for (let at = position; ; ) {
+  for (let at = position; ;) {
     const excerpt = await journal.read(at, bytesMax);
     if (excerpt === undefined) throw new Error(`position ${at} was trimmed`);
     if (excerpt.records.length === 0) return numbers;

@@ -7,7 +7,7 @@ const journal = await openJournal(fileDisk(process.argv[2]!), {
   segmentBytes: 65536,
   replay: () => {},
 });
-for (let next = Number(process.argv[3]); ; ) {
+for (let next = Number(process.argv[3]); ;) {
   const sizes = [1 + (next % 9), 1, 3];
   await Promise.all(
     sizes.map((size) => journal.append(Array.from({ length: size }, () => record(next++, 100)))),

@@ -76,7 +76,7 @@ function perform(bytes: Uint8Array, change: Pick<Change, "position" | "bytes">):
 }
 
 function* sectors(position: number, length: number): Generator<[number, number]> {
-  for (let at = 0; at < length; ) {
+  for (let at = 0; at < length;) {
     const end = Math.min(length, at + 512 - ((position + at) % 512));
     yield [at, end];
     at = end;

@@ -93,7 +93,7 @@ export class Assembly {
 
 function append(frame: Unfinished, bytes: Buffer): void {
   frame.missing -= bytes.length;
-  for (let from = 0; from < bytes.length && frame.part < frame.parts.length; ) {
+  for (let from = 0; from < bytes.length && frame.part < frame.parts.length;) {
     const part = frame.parts[frame.part]!;
     const copied = bytes.copy(part, frame.at, from);
     from += copied;

@@ -135,7 +135,7 @@ export function metadataOf(type: SocketType, routingId = ""): Buffer {
 /** Returns the peer's routing id, which may be empty. Throws `ProtocolError` if its socket cannot talk to one of type `own`. */
 export function readMetadata(metadata: Buffer, own: SocketType): string {
   const properties = new Map<string, string>();
-  for (let at = 0; at < metadata.length; ) {
+  for (let at = 0; at < metadata.length;) {
     const nameEnd = at + 1 + metadata[at]!;
     const end = nameEnd + 4 + (nameEnd + 4 > metadata.length ? 0 : metadata.readUInt32BE(nameEnd));
     if (end > metadata.length) throw new ProtocolError("the metadata is truncated");

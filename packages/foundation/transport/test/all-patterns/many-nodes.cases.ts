@@ -2,7 +2,7 @@
 import { setImmediate as turn } from "node:timers/promises";
 import { createPusher, createStreams, createTopics, createWorker, memoryNetwork } from "@coterie/transport";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ManualClock } from "../support/manual-clock.ts";
 import { text } from "../support/text.ts";
 

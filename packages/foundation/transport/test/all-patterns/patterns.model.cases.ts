@@ -5,7 +5,7 @@ import { depth, isShort } from "@coterie/test-support";
 import { origins, Situations, swarm } from "@coterie/test-support/situations";
 import { createPusher, createRpc, createStreams, createWorker } from "@coterie/transport";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { fault, flow, HandNetwork, settled, step, time } from "../support/hand-network.ts";
 import { text, textMethod } from "../support/text.ts";
 

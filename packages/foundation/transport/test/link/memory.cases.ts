@@ -1,7 +1,7 @@
 import { channelId } from "@coterie/node-kit/wire";
 import { depth } from "@coterie/test-support";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Window } from "../../src/link/window.ts";
 import { Counters } from "../../src/metrics.ts";
 import { Outbox, outboxLimits } from "../../src/outbox/outbox.ts";

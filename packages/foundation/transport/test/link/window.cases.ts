@@ -1,5 +1,5 @@
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Window } from "../../src/link/window.ts";
 
 const limits = { bytes: 1_000, frames: 8 };
@@ -87,7 +87,7 @@ test("whatever the timing, links that have delivered everything are open", (t) =
       else windows[link].answered(now, act === "answered" ? undefined : now);
     }
     return windows.every((window) => {
-      for (window.asked(now); window.askedAt !== undefined; ) window.answered(now);
+      for (window.asked(now); window.askedAt !== undefined;) window.answered(now);
       return window.open && window.pieceBytes > 0;
     });
   };

@@ -14,7 +14,7 @@ const timer = setInterval(() => channel.send("peer", said), 10);
 for await (const _ of createInterface(process.stdin)) {
   console.log("starving");
   // Also takes the descriptor of the connection, as soon as ZeroMQ frees it.
-  for (const end = performance.now() + 300; performance.now() < end; )
+  for (const end = performance.now() + 300; performance.now() < end;)
     try {
       held.push(openSync("/dev/null", "r"));
     } catch {}

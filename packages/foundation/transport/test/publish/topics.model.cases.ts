@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { origins, Situations, swarm } from "@coterie/test-support/situations";
 import { createTopics } from "@coterie/transport";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { HandNetwork, step } from "../support/hand-network.ts";
 import { text } from "../support/text.ts";
 

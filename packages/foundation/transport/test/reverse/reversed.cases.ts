@@ -1,7 +1,7 @@
 import { depth } from "@coterie/test-support";
 import { generateKeys } from "@coterie/transport";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Hello, LinkKind } from "../../src/gen/link.ts";
 import { question, readLinkFrame } from "../../src/wire/link-frame.ts";
 import { reversedHeader } from "../../src/wire/reversed.ts";

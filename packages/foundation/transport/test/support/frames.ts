@@ -23,7 +23,7 @@ export function textFrame(channel: string, message: string): Buffer {
 /** The records of a frame. */
 export function textsIn(frame: Buffer): string[] {
   const texts: string[] = [];
-  for (let at = frameHeaderBytes; at < frame.length; ) {
+  for (let at = frameHeaderBytes; at < frame.length;) {
     const start = at + recordHeaderBytes;
     at = start + frame.readUInt32LE(start - 4);
     texts.push(text.decode(frame.subarray(start, at)));

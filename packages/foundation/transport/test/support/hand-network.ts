@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ManualClock } from "./manual-clock.ts";
 
 export const step = (name, fields = {}) => fc.record({ name: fc.constant(name), ...fields });

@@ -213,7 +213,7 @@ export class HandSockets {
 
   /** Delivers messages until none can move. */
   async calm() {
-    for (let hasMoved = true; hasMoved; ) {
+    for (let hasMoved = true; hasMoved;) {
       hasMoved = false;
       await turn();
       for (const wire of this.wires) while (await wire.move()) hasMoved = true;

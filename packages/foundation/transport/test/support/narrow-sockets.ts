@@ -48,7 +48,7 @@ export class NarrowSockets extends HandSockets {
   }
 
   #transmit(queue, bytes) {
-    for (let left = bytes; left > 0 && queue.length > 0; ) {
+    for (let left = bytes; left > 0 && queue.length > 0;) {
       const [message] = queue;
       const done = Math.min(message.length, message.done + Math.ceil(left));
       left -= done - message.done;

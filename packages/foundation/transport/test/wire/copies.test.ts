@@ -4,7 +4,7 @@ import { channelId } from "@coterie/node-kit/wire";
 import type { ChannelOptions, Codec } from "@coterie/ports";
 import { depth } from "@coterie/test-support";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { envelope, envelopeCodec, kinds, readBody } from "../../../node-kit/src/rpc/envelope.ts";
 import { Channels } from "../../src/channels.ts";
 import { Counters } from "../../src/metrics.ts";

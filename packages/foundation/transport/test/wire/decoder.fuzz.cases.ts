@@ -1,6 +1,6 @@
 import { channelId } from "@coterie/node-kit/wire";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { envelope, envelopeCodec } from "../../../node-kit/src/rpc/envelope.ts";
 import { Channels } from "../../src/channels.ts";
 import { Counters } from "../../src/metrics.ts";

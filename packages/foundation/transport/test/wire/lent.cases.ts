@@ -3,7 +3,7 @@ import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
 import { channelId, release } from "@coterie/node-kit/wire";
 import type { Codec } from "@coterie/ports";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Channels } from "../../src/channels.ts";
 import { bytes, parcels } from "../../src/contract/codecs.ts";
 import { Counters } from "../../src/metrics.ts";

@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { depth, isShort } from "@coterie/test-support";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Channels } from "../../src/channels.ts";
 import { bytesCodec } from "../../src/codecs.ts";
 import { Counters } from "../../src/metrics.ts";

@@ -1,6 +1,6 @@
 import { generateKeys } from "@coterie/transport";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type ZmqTransportOptions, zmqSettings } from "../../src/options.ts";
 import { implementationFor, openSockets } from "../../src/zmq/open-sockets.ts";
 import { curveClient, curveServer, permanentKeys } from "../../src/zmtp/curve.ts";

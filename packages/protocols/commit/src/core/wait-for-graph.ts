@@ -27,7 +27,7 @@ export function rootFinder<Item, Root>(
   };
   return (waiting) => {
     // A chain of waits can be longer than the call stack.
-    for (const stack = [waiting]; stack.length > 0; ) {
+    for (const stack = [waiting]; stack.length > 0;) {
       const item = stack.pop()!;
       if (!blockers.has(item)) {
         blockers.set(item, blockersOf(item));

@@ -98,7 +98,7 @@ export class RemoteWork {
     const deadline = host.clock.now() + first.leaseMs;
     // The caller may change its values before the operation is sent again.
     const request = copyOf(first);
-    for (let { leaseMs } = request; ; ) {
+    for (let { leaseMs } = request; ;) {
       // A later incarnation would wait in vain for the operations that an earlier one has run.
       const earlier = core.coordinator.branchAtWork(request.transaction, site)?.incarnation;
       const { life = 0, endings = 0 } = this.#known.get(site.node) ?? {};

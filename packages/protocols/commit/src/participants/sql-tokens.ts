@@ -15,7 +15,7 @@ const patterns: Readonly<Record<Dialect, RegExp>> = {
 /** `values` replace PostgreSQL's parameters. */
 export function tokensOf(text: string, dialect: Dialect, values?: readonly unknown[]): Token[] {
   const [tokens, pattern]: [Token[], RegExp] = [[], patterns[dialect]];
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     pattern.lastIndex = at;
     const match = pattern.exec(text)!;
     at = match[0] === "/*" ? endOfComment(text, at) : pattern.lastIndex;

@@ -10,7 +10,7 @@ export class VirtualTime extends ManualClock {
     let isSettled = false;
     const settle = () => (isSettled = true);
     promise.then(settle, settle);
-    for (const end = this.time + 3_600_000; ; ) {
+    for (const end = this.time + 3_600_000; ;) {
       await idle();
       if (isSettled) return promise;
       const [next] = [...this.alarms].sort((a, b) => a.at - b.at);

@@ -150,7 +150,7 @@ function piecesOf(engine: Engine, version: Version, userOf: UserOf): AuthoredTex
     if (!isThere) return;
     const id = sequence.replicas.id(replica);
     const start = sequence.log.contentOf(replica, first);
-    for (let i = 0; i < size; ) {
+    for (let i = 0; i < size;) {
       const [from, end] = [i, i + units.runLength(replica, start + i, size - i)];
       if (units.isDropped(replica, start + i) || units.hides(replica, start + i)) i = end;
       for (let begin = from; i < end; begin = i) {

@@ -141,7 +141,7 @@ function addKept(
   right: number,
   size: number,
 ): void {
-  for (let done = 0; done < size; ) {
+  for (let done = 0; done < size;) {
     const [was, wasLength] = before.formats.at(left + done);
     const [attributes, length] = after.formats.at(right + done);
     const text = after.text.slice(right + done, right + Math.min(size, done + wasLength, done + length));
@@ -160,7 +160,7 @@ function addChanged(
   from: number,
   to: number,
 ): void {
-  for (let at = from; at < to; ) {
+  for (let at = from; at < to;) {
     const [attributes, formatted] = side.formats.at(at);
     const [user, written] = side.users.at(at);
     const text = side.text.slice(at, Math.min(to, at + formatted, at + written));

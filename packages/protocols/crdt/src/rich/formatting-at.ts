@@ -94,7 +94,7 @@ export class RichPast {
 /** Joins adjacent characters with equal formatting; omits characters without attributes. */
 function rangesOf(text: string, attributesAt: (at: number) => Attributes | undefined): FormattedRange[] {
   const ranges: FormattedRange[] = [];
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     const length = (text.codePointAt(at) ?? 0) > 0xffff ? 2 : 1;
     const attributes = attributesAt(at);
     const last = ranges.at(-1);

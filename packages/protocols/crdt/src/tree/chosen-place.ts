@@ -7,11 +7,7 @@ import type { Position } from "./position.ts";
 
 /** A place among the children of a parent. `index` is the node's index after the move. `before` and `after` name a sibling. */
 export type TreePlace =
-  | "first"
-  | "last"
-  | { readonly index: number }
-  | { readonly before: string }
-  | { readonly after: string };
+  "first" | "last" | { readonly index: number } | { readonly before: string } | { readonly after: string };
 
 /** The position that puts a node at a place. Throws InvalidArgumentError if the parent has no such place. */
 export function positionAt(

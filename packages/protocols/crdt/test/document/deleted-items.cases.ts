@@ -1,7 +1,7 @@
 // The texts and lists of deleted items are validated at once, and decoded on demand.
 import { depth } from "@coterie/test-support";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { decodedPart, type SequencePart } from "../../src/document/contents/sequences.ts";
 import { DocumentReplica } from "../../src/document/document-replica.ts";
 import { DeletedParts } from "../../src/document/formats/deleted-parts.ts";

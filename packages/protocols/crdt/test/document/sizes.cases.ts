@@ -1,7 +1,7 @@
 // Sets and records count their entries as these change. The counts must agree with a full count.
 import { depth } from "@coterie/test-support";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createDocument, decodeDocument, schema } from "../../src/index.ts";
 
 const { map, record, removeWinsRecord, text, counter, orSet, removeWinsSet, twoPhaseSet } = schema;

@@ -1,7 +1,7 @@
 import { type CrdtVersion, compare, type Ordering, versionVector } from "@coterie/clocks";
 import { depth } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   createDocument,
   createList,

@@ -1,7 +1,7 @@
 import { compare } from "@coterie/clocks";
 import { depth } from "@coterie/test-support";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   boundedCounter,
   brokenLaws,

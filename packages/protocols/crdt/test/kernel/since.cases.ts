@@ -1,6 +1,6 @@
 import { encodeCausalContext } from "@coterie/clocks";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   type Causal,
   type CausalType,

@@ -1,6 +1,6 @@
 import { depth } from "@coterie/test-support";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createList, decodeList, json, type List, text } from "../../src/index.ts";
 
 const script = fc.array(

@@ -1,5 +1,5 @@
 import test, { type ExecutionContext } from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   type Cursor,
   createRichText,

@@ -1,6 +1,6 @@
 import { equal } from "node:assert/strict";
 import { swarm } from "@coterie/test-support/situations";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createDocument, type Document, schema } from "../../src/index.ts";
 import { ThingsModel } from "./models/things.ts";
 

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Reader, Writer } from "../../src/index.ts";
 
 export type Mutation = readonly [at: number, value: number, what: string];

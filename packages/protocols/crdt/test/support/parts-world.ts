@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createDocument, type Document, schema } from "../../src/index.ts";
 
 const { map, richText, movableList } = schema;

@@ -1,5 +1,5 @@
 import { swarm } from "@coterie/test-support/situations";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createText, type Text } from "../../src/index.ts";
 import { FugueModel, type FugueOperation } from "./models/fugue.ts";
 

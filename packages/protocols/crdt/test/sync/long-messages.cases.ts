@@ -2,7 +2,7 @@ import { type NetworkModel, World } from "@coterie/simulation";
 import { depth } from "@coterie/test-support";
 import { bytesCodec } from "@coterie/transport";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createLongMessages, type LongMessages, type LongMessagesOptions } from "../../src/index.ts";
 import { decodeFrame, encodeFrame, type Frame } from "../../src/sync/long/frames.ts";
 import { channelEnd } from "../support/channel-end.ts";

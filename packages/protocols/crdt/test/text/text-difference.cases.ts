@@ -1,5 +1,5 @@
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { hunksBetween } from "../../src/diff/hunks.ts";
 import { textHunks } from "../../src/diff/text-hunks.ts";
 import { createDocument, createRichText, createText, schema } from "../../src/index.ts";

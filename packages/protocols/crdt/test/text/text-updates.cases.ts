@@ -1,5 +1,5 @@
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createText, decodeText, decodeVersion, encodeVersion, type Text, Writer } from "../../src/index.ts";
 import { steps, TextWorld } from "../support/text-world.ts";
 

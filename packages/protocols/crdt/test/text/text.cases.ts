@@ -1,6 +1,6 @@
 import { depth } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   createDocument,
   createList,

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Reader } from "../../src/bytes/reader.ts";
 import { restore } from "../../src/history/index.ts";
 import * as crdt from "../../src/index.ts";

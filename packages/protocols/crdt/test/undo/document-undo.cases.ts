@@ -1,5 +1,5 @@
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createDocument, schema } from "../../src/index.ts";
 import { DocumentWorld, documentSteps } from "../support/document-world.ts";
 

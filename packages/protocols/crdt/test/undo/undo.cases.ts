@@ -1,5 +1,5 @@
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createDocument, createRichText, createText, schema } from "../../src/index.ts";
 import { steps } from "../support/text-world.ts";
 import { backAndForth } from "../support/undo-rounds.ts";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { depth } from "@coterie/test-support";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { DocumentReplica } from "../../src/document/document-replica.ts";
 import { createDocument, schema, textIn } from "../../src/index.ts";
 

@@ -107,7 +107,7 @@ async function loseMember(scene: At, deployment: Deployment): Promise<void> {
 async function fillTable(scene: At, deployment: Deployment): Promise<void> {
   deployment.full = { fromMs: scene.world.now, untilMs: Number.POSITIVE_INFINITY };
   const keys: string[] = [];
-  for (let refused = 0; refused < 20 && keys.length < 1_000; ) {
+  for (let refused = 0; refused < 20 && keys.length < 1_000;) {
     const batch = keysNamed(`filler${keys.length}.`, 5);
     keys.push(...batch);
     refused += (await callAll(scene, "put", batch, scene.random.between(4_000, 16_000))).filter(

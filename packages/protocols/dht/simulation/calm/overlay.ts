@@ -136,7 +136,7 @@ class Operator {
     await scene.wait(2 * brieflyMs);
     this.#isFull = true;
     const keys: string[] = [];
-    for (let refused = 0; refused < 20 && keys.length < 1_000; ) {
+    for (let refused = 0; refused < 20 && keys.length < 1_000;) {
       const batch = keysNamed(`filler${keys.length}.`, 5);
       keys.push(...batch);
       const puts = await callAll(scene, "put", batch, scene.random.between(8_000, 24_000));

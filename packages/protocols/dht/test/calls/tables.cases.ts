@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { origins, Situations, swarm } from "@coterie/test-support/situations";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Table } from "../support/cores.ts";
 
 const kinds = ["members", "ring", "kademlia"];

@@ -26,7 +26,7 @@ class Nodes {
 
   /** Delivers all messages. Returns `node:missed` for each delivery. */
   settle() {
-    for (let isBusy = true; isBusy; ) {
+    for (let isBusy = true; isBusy;) {
       isBusy = false;
       for (const [id, core] of this.cores)
         for (const effect of core.drain()) {

@@ -1,5 +1,5 @@
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { identifierBits, identifierOf, isUpTo } from "../../src/core/identifiers.ts";
 import { MemberPlacement } from "../../src/core/placement/member-placement.ts";
 import { RangeSet } from "../../src/core/placement/range-set.ts";

@@ -104,7 +104,7 @@ export class Cluster implements AsyncDisposable {
 }
 
 async function poll(what: string, isDone: () => Promise<boolean>): Promise<void> {
-  for (const began = performance.now(); performance.now() - began < waitMsMax; ) {
+  for (const began = performance.now(); performance.now() - began < waitMsMax;) {
     await sleep(500);
     if (await isDone()) return;
   }

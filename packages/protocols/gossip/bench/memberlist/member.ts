@@ -18,9 +18,7 @@ interface Start {
 }
 
 type Order =
-  | Start
-  | { readonly do: "update"; readonly news: string }
-  | { readonly do: "alive" | "bytes" | "events" };
+  Start | { readonly do: "update"; readonly news: string } | { readonly do: "alive" | "bytes" | "events" };
 
 const traffic: Traffic = { bytes: 0, connections: 0, open: new Set() };
 const address = (port: number): string => `tcp://127.0.0.1:${port}`;

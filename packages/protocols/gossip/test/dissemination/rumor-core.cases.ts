@@ -1,6 +1,6 @@
 import { seededRandom } from "@coterie/host";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { RumorCore, type RumorCoreOptions } from "../../src/core/dissemination/rumor-core.ts";
 
 const core = (options: Partial<RumorCoreOptions<string>> = {}) =>

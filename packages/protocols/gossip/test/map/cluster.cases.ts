@@ -4,7 +4,7 @@ import { seededRandom } from "@coterie/host";
 import { depth, isShort } from "@coterie/test-support";
 import { origins, Situations, swarm } from "@coterie/test-support/situations";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Cores } from "../../simulation/cores.ts";
 import { compareEntries, compareTimes, entryBytes } from "../../src/core/map/entry.ts";
 import { MapCore } from "../../src/core/map/map-core.ts";

@@ -1,7 +1,7 @@
 import { createHybridClock, hybridStamp } from "@coterie/clocks";
 import { seededRandom } from "@coterie/host";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { compareEntries, writeId } from "../../src/core/map/entry.ts";
 import { MapCore, type MapCoreOptions, type MapEffect } from "../../src/core/map/map-core.ts";
 import { Replica } from "../../src/core/map/replica.ts";

@@ -1,5 +1,5 @@
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { digestOf, keyHash } from "../../src/core/map/entry.ts";
 import { fanout, MerkleTree } from "../../src/core/map/merkle.ts";
 import type { Entry } from "../../src/gen/replica.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { depth, isShort } from "@coterie/test-support";
 import { origins, Situations, swarm } from "@coterie/test-support/situations";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Members } from "../../simulation/members.ts";
 import { State } from "../../src/gen/membership.ts";
 

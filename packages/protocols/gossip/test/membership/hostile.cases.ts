@@ -1,7 +1,7 @@
 import { seededRandom } from "@coterie/host";
 import { depth } from "@coterie/test-support";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Members } from "../../simulation/members.ts";
 import { firstIncarnation } from "../../src/core/membership/incarnation.ts";
 import { Message, type Message as MessageType, State } from "../../src/gen/membership.ts";

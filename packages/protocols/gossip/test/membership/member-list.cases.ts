@@ -1,6 +1,6 @@
 import { seededRandom } from "@coterie/host";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { hashRecord, hashText, MemberList } from "../../src/core/membership/member-list.ts";
 import { State } from "../../src/gen/membership.ts";
 

@@ -1,6 +1,6 @@
 import { seededRandom } from "@coterie/host";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { SwimDetector } from "../../src/core/failure-detector/swim-detector.ts";
 import { MemberList } from "../../src/core/membership/member-list.ts";
 import { MembershipCore } from "../../src/core/membership/membership-core.ts";

@@ -1,5 +1,5 @@
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { firstIncarnation, isBelievable, refutation } from "../../src/core/membership/incarnation.ts";
 import { compareRecords, isRecord } from "../../src/core/membership/precedence.ts";
 import type { MemberRecord } from "../../src/gen/membership.ts";

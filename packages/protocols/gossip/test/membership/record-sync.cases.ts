@@ -1,7 +1,7 @@
 import { seededRandom } from "@coterie/host";
 import { depth } from "@coterie/test-support";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { LocalHealth } from "../../src/core/failure-detector/local-health.ts";
 import { hashText } from "../../src/core/membership/member-list.ts";
 import { MemberStates } from "../../src/core/membership/member-states.ts";

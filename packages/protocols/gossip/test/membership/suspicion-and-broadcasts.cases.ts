@@ -1,6 +1,6 @@
 import { chooseOptions } from "@coterie/node-kit";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { LocalHealth } from "../../src/core/failure-detector/local-health.ts";
 import { BroadcastQueue } from "../../src/core/membership/broadcast-queue.ts";
 import { FlapDamping } from "../../src/core/membership/flap-damping.ts";

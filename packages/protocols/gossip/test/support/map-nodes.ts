@@ -83,7 +83,7 @@ export function node(id: string, options: Partial<ReplicaOptions> & Partial<Anti
 export function exchange(a: Node, b: Node, now: number): string[] {
   const told: string[] = [];
   a.core.advance(Math.max(now, a.core.deadline));
-  for (let moved = true; moved; ) {
+  for (let moved = true; moved;) {
     moved = false;
     for (const [from, to] of [
       [a, b],

@@ -224,7 +224,7 @@ function* split(ranges: readonly HashRange[], hashesMax: number): Generator<Hash
   let part: HashRange[] = [];
   let size = 0;
   for (const { start, end } of ranges) {
-    for (let at = start; at < end; ) {
+    for (let at = start; at < end;) {
       const until = Math.min(end, at + hashesMax - size);
       part.push({ start: at, end: until });
       size += until - at;

@@ -123,7 +123,7 @@ function assertSameHashing(before: Placement, after: Placement): void {
 /** The ranges that lie within one cell of each placement. */
 function* commonRanges(a: number, b: number): Generator<HashRange> {
   let start = 0;
-  for (let i = 1, j = 1; start < HASHES; ) {
+  for (let i = 1, j = 1; start < HASHES;) {
     const [endA, endB] = [cellStart(i, a), cellStart(j, b)];
     const end = Math.min(endA, endB);
     if (endA === end) i++;

@@ -92,7 +92,7 @@ function populate(roster: Roster, entries: number): Uint16Array {
   const credit = new Float64Array(order.length);
   const table = new Uint16Array(entries);
   const taken = new Uint8Array(entries);
-  for (let filled = 0; ; ) {
+  for (let filled = 0; ;) {
     for (let i = 0; i < order.length; i++) {
       credit[i] = credit[i]! + turns[i]!;
       if (credit[i]! < 1) continue;

@@ -89,7 +89,7 @@ const orders = {
       onRestored = resolve;
     });
     const received = (): number => host.transport.metrics().bytesReceived!;
-    for (const before = received(); received() - before < 16_384; ) await sleep(2);
+    for (const before = received(); received() - before < 16_384;) await sleep(2);
     const began = performance.now();
     equal(await restored, mebibytes * mebibyte);
     return mebibytesPerSecond(mebibytes, began);

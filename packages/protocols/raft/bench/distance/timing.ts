@@ -9,7 +9,7 @@ export function mebibytesPerSecond(mebibytes: number, began: number): number {
 /** The median time of a lone caller's calls, in a turn of at least 150 ms and three calls. */
 export async function latencyMs(call: () => Promise<unknown>): Promise<number> {
   const times: number[] = [];
-  for (const end = performance.now() + 150; times.length < 3 || performance.now() < end; ) {
+  for (const end = performance.now() + 150; times.length < 3 || performance.now() < end;) {
     const began = performance.now();
     await call();
     times.push(performance.now() - began);

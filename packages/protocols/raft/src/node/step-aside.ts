@@ -19,7 +19,7 @@ export async function stepAside(
   const tried: NodeId[] = [];
   const choose = (): NodeId | undefined => core.spreadSuccessor(tried, clock.now());
   // A voter that has just died still seems to answer.
-  for (let to = choose(); ; ) {
+  for (let to = choose(); ;) {
     try {
       return await transfer(to, Math.max(0, endAt - clock.now()));
     } catch (error) {

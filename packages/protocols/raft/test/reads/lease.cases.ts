@@ -26,7 +26,7 @@ const reigns = [
 function depose(table, leader, hasLease) {
   const others = ids.filter((id) => id !== leader.id).map((id) => table.get(id));
   for (const { core } of others) core.suspect(leader.id, table.now);
-  for (const end = table.now + 20_000; table.now < end; ) {
+  for (const end = table.now + 20_000; table.now < end;) {
     table.pass(50, ({ from, to }) => from !== leader.id && to !== leader.id);
     if (others.some(({ is }) => is.role === "leader")) return hasLease();
   }

@@ -85,7 +85,7 @@ export async function scene({ create, createGroups }, settings = {}) {
     /** Whether n1 loses all its groups to new leaders in time. */
     async isReplaced(withinMs = 30_000) {
       const isDone = () => leaders.length >= Math.max(1, groups) && ledBy("n1").length === 0;
-      for (const end = world.now + withinMs; world.now < end && !isDone(); ) await world.runFor(500);
+      for (const end = world.now + withinMs; world.now < end && !isDone();) await world.runFor(500);
       return isDone();
     },
   };

@@ -30,7 +30,7 @@ export class RunningCores extends Cores {
   }
 
   run(ms) {
-    for (const end = this.now + ms; this.now < end; ) {
+    for (const end = this.now + ms; this.now < end;) {
       this.now += 50;
       for (const [id, { core }] of this.members) {
         if (this.down.has(id)) continue;

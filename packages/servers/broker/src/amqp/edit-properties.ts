@@ -43,7 +43,7 @@ export function editProperties(bytes: Uint8Array, changes: PropertyChanges): Uin
 /** Writes the headers that do not change, and then the changed ones. */
 function writeHeaders(writer: Writer, before: Uint8Array, changes: Map<string, Value | undefined>): void {
   writer.measured(() => {
-    for (const reader = new Reader(before); !reader.isAtEnd; ) {
+    for (const reader = new Reader(before); !reader.isAtEnd;) {
       const from = reader.at;
       const name = reader.shortString();
       readValue(reader, 0);

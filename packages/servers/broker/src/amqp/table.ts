@@ -4,16 +4,7 @@ import type { Writer } from "./writer.ts";
 
 /** A value in a table. Timestamps are dates, 64-bit integers are bigints, and shorter integers are numbers. */
 export type Value =
-  | boolean
-  | number
-  | bigint
-  | string
-  | Uint8Array
-  | Date
-  | null
-  | FloatValue
-  | readonly Value[]
-  | Table;
+  boolean | number | bigint | string | Uint8Array | Date | null | FloatValue | readonly Value[] | Table;
 
 export type Table = ReadonlyMap<string, Value>;
 

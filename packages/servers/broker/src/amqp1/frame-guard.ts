@@ -28,7 +28,7 @@ export class FrameGuard extends EventEmitter {
   }
 
   #isWell(chunk: Buffer): boolean {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       if (this.#left === 0) {
         const missing = sizeBytes - this.#start.length;
         this.#start = Buffer.concat([this.#start, chunk.subarray(at, at + missing)]);

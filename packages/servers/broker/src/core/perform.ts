@@ -39,7 +39,7 @@ const readPublish = (bytes: Uint8Array): Method => publishes.get(bytes);
 
 /** Carries out the requests of an entry. Those of a transaction are in a row, before their commit. */
 export function performAll(state: State, node: Node, operations: readonly Operation[]): void {
-  for (let at = 0; at < operations.length; ) {
+  for (let at = 0; at < operations.length;) {
     const first = operations[at]!;
     const channel = node.connections.get(first.connection)?.channels.get(first.channel);
     const length = channel && validatesAhead(state, channel) ? transactionLength(operations, at) : 0;

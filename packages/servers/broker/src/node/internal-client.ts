@@ -105,7 +105,7 @@ export class InternalClient {
   async move(queue: string, target: string, place: QueuePlace & Wait): Promise<number> {
     const { clock } = this.#node;
     const deadline = clock.now() + (place.timeoutMs ?? Number.POSITIVE_INFINITY);
-    for (let sum = 0; ; ) {
+    for (let sum = 0; ;) {
       // The caller's timeout is for all steps together.
       const left = place.timeoutMs === undefined ? {} : { timeoutMs: Math.max(0, deadline - clock.now()) };
       const step = this.#count(["queue.move", { queue, target }], { ...place, ...left });

@@ -61,7 +61,7 @@ export class Copy {
   }
 
   async *#keysAt(revision: number): AsyncIterable<KeyRecord> {
-    for (let { key } = everything; ; ) {
+    for (let { key } = everything; ;) {
       const request = { key, rangeEnd: everything.rangeEnd, limit: pageMax, revision };
       const { kvs, more } = await this.#from.call("KV/Range", wire.RangeRequest, wire.RangeResponse, request);
       yield* kvs;

@@ -9,7 +9,7 @@ const settings = { messageBytesMax: 1_000, certificate: undefined };
 function messagesOf(chunks) {
   const all = Buffer.concat(chunks);
   const messages = [];
-  for (let at = 0; at < all.length; ) {
+  for (let at = 0; at < all.length;) {
     const length = all.readUInt32BE(at + 1);
     messages.push(all.toString("latin1", at + 5, at + 5 + length));
     at += 5 + length;
@@ -102,7 +102,7 @@ test("messages are received whole, however they are divided, and a cancelled cal
       return [head, Buffer.from(message)];
     }),
   );
-  for (let at = 0; at < stream.length; ) {
+  for (let at = 0; at < stream.length;) {
     const length = random.between(1, random.float() < 0.5 ? 4 : 900);
     const chunk = stream.subarray(at, at + length);
     call.receive(chunk, chunk.length);

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { connect } from "node:http2";
 import { type AddressInfo, createServer } from "node:net";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Call } from "../../src/grpc/call.ts";
 import { Connection } from "../../src/grpc/connection.ts";
 

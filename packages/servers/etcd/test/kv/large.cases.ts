@@ -33,7 +33,7 @@ test("each page of a listing has the number of remaining keys at the listing's r
   const { call, put, range } = await start();
   for (const key of "abcde") await put(key);
   const pages = [];
-  for (let { key } = everything, more = true; more; ) {
+  for (let { key } = everything, more = true; more;) {
     const page = await range({ key, limit: 2, revision: 6 });
     pages.push([page.kvs.map((kv) => Buffer.from(kv.key)).join(""), page.count]);
     [key, more] = [Buffer.from([...page.kvs.at(-1).key, 0]), page.more];

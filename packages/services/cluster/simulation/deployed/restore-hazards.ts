@@ -12,7 +12,7 @@ export async function runStaging(deployment: Deployment, id: NodeId): Promise<vo
   world.start(id);
   await deployment.until("no restore", () => (deployment.status(id) ? undefined : `${id} has not started`));
   // In the longer time, staging begins to prune.
-  for (const end = world.now + pick(random, [2_000, 2 * retentionMs]); world.now < end; ) {
+  for (const end = world.now + pick(random, [2_000, 2 * retentionMs]); world.now < end;) {
     world.on(id, async ({ cluster }) =>
       (await cluster!.store()).put("app/wrong/staging", "is in the backup"),
     );

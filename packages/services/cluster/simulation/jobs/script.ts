@@ -192,7 +192,7 @@ export class JobsScript implements Script<Process, Story> {
     const { world, stop, violate } = this.#stage;
     const deadline = world.now + this.#plan.livenessMs;
     // A retried job continues its run a moment later, so one quiet look is not enough.
-    for (let quiet = 0; quiet < 2 && !stop(); ) {
+    for (let quiet = 0; quiet < 2 && !stop();) {
       const open = await findOpen().catch(String);
       quiet = open === undefined ? quiet + 1 : 0;
       if (open !== undefined && world.now > deadline) violate("all work ends", open);

@@ -62,7 +62,7 @@ const calls = {
   /** Resolves with the errors. */
   async churn(bytes: number): Promise<string[]> {
     const errors: string[] = [];
-    for (let left = bytes; left > 0 && errors.length < 100; )
+    for (let left = bytes; left > 0 && errors.length < 100;)
       await Promise.all(
         writes.map(([size, write]) =>
           write(textOf(size)).then(

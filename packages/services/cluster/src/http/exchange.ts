@@ -144,7 +144,7 @@ async function answer(
 /** Each part is a request of its own. So a client can pass it on, and the token's limits and its revocation apply to the stream. */
 async function* partsOf(first: ApiAnswer, call: HttpCall, service: HttpService): AsyncIterable<Uint8Array> {
   const empty = { bodyBytes: 0, body: async () => new Uint8Array() };
-  for (let part = first; ; ) {
+  for (let part = first; ;) {
     yield Buffer.from(part.body as string);
     const next = part.headers[nextPartHeader];
     if (next === undefined) return;

@@ -56,7 +56,7 @@ export async function jobProblems(
   deadline: Deadline,
 ): Promise<ListedProblem[]> {
   const all = new Map<string, QueueInfo>();
-  for (let after: string | undefined = ""; after !== undefined; ) {
+  for (let after: string | undefined = ""; after !== undefined;) {
     const page = await queues.list({ after, limit: 1_000, consistency: "stale", ...deadline.rest() });
     for (const queue of page.queues) all.set(queue.name, queue);
     after = page.next;

@@ -40,7 +40,7 @@ export class NumberJump implements Disposable {
     const { host, record, groups } = this.#parts;
     const { signal } = this.#closed;
     let warnAt = host.clock.now() + patienceMs;
-    for (let problem = "The nodes that hold its shards have not answered."; ; ) {
+    for (let problem = "The nodes that hold its shards have not answered."; ;) {
       const { jump, sharding } = await record.read(null, { consistency: "stale" });
       const left = jump ? groupsOf([service], sharding).filter((name) => !jump.done.includes(name)) : [];
       if (jump === undefined || left.length === 0) return;

@@ -33,7 +33,7 @@ async function endSessions(
   for (const until = clock.now() + waitMs; coordination.session === undefined; await sleep(clock, 10))
     if (clock.now() > until || !isOpen()) return;
   const own = coordination.session;
-  for (let after: number | undefined = 0; after !== undefined; ) {
+  for (let after: number | undefined = 0; after !== undefined;) {
     const page = await coordination.sessions({ after });
     for (const { id: session, node: id } of page.sessions) {
       if (!ids.includes(id) || (id === host.id && session >= own)) continue;

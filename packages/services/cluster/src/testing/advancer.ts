@@ -127,7 +127,7 @@ export class Advancer {
 
   async #moveTo(end: number, isOver: () => boolean): Promise<void> {
     const { clock, onTime } = this.#parts;
-    for (let started = -1; ; ) {
+    for (let started = -1; ;) {
       await this.#settle(clock.time >= end, isOver);
       if (clock.time >= end || isOver()) return;
       // A poll may notice what the work has done.
@@ -157,7 +157,7 @@ export class Advancer {
     const { clock } = this.#parts;
     const first = this.#started;
     await microtasksDone();
-    for (let yields = 0, started = first; !isOver(); ) {
+    for (let yields = 0, started = first; !isOver();) {
       if (this.#started - first > worksAtOnceMax)
         throw new ClusterOptionError(
           `The clock cannot advance, because new work is always due at once. The latest is ${this.#latest}. Add it with a delay.`,

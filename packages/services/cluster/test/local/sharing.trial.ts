@@ -178,7 +178,7 @@ test.serial(
     // Idle groups would not notice a missing leader.
     await third.run(async (cluster) => {
       const { tasks, coordination } = await cluster.services(["tasks", "coordination"]);
-      for (const until = Date.now() + 5_000; Date.now() < until; )
+      for (const until = Date.now() + 5_000; Date.now() < until;)
         await Promise.all([
           tasks.add("other", null),
           coordination.withLock("other", () => {}),

@@ -16,7 +16,7 @@ function print() {
 }
 
 async function write() {
-  for (const value = "x".repeat(1_000); ; ) {
+  for (const value = "x".repeat(1_000); ;) {
     const number = begun++;
     await store.put(`order/${String(number).padStart(9, "0")}`, value);
     acknowledged.add(number);

@@ -9,7 +9,7 @@ export default async function handle(job) {
     progress(child.pid);
     await new Promise((resolve) => child.on("error", () => {}).on("close", resolve));
   }
-  if (input === "deaf") for (progress(job.signal.aborted); ; );
+  if (input === "deaf") for (progress(job.signal.aborted); ;);
   if (input === "declined") {
     const { NonRetryableError } = await import("@coterie/service-blocks/internal");
     throw Object.assign(new NonRetryableError("No"), { name: "Declined", code: 402 });
@@ -21,7 +21,7 @@ export default async function handle(job) {
   if (input === "class") return { price: new (class Money {})() };
   if (input === "function") return [() => {}];
   if (input === "url") return new Map([["a", new URL("file:///")]]);
-  if (input === "spin") for (progress("spinning"); ; );
+  if (input === "spin") for (progress("spinning"); ;);
   if (input === "exit" && attempt === 1) process.exit(3);
   if (input === "stray" && attempt === 1) await new Promise(() => setImmediate(() => null.stray));
   if (input === "postpone" && attempt === 1) postpone(20);

@@ -89,7 +89,7 @@ function draw(history: MetricsHistory, queue: string | undefined): Html {
 
 function gapsText({ steps, stepMs }: MetricsHistory, { missed }: TimeAxis): string {
   const gaps: string[] = [];
-  for (let first = missed.findIndex(Boolean); first >= 0; ) {
+  for (let first = missed.findIndex(Boolean); first >= 0;) {
     const end = missed.findIndex((kind, i) => i > first && !kind);
     const ms = steps.slice(first, end).reduce((sum, { seenMs }) => sum + stepMs - seenMs, 0);
     const range = rangeText(steps[first]!.at, steps[end]!.at);

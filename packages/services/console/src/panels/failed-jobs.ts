@@ -100,7 +100,7 @@ export function retryAction(reader: QueueReader): Action {
 async function retryEach(reader: QueueReader, dead: KnownQueue, signal: AbortSignal): Promise<number> {
   const queues = await reader.queues(signal);
   let [moved, left] = [0, sizeOf(dead)];
-  for (let after: string | undefined = ""; left > 0 && after !== undefined; ) {
+  for (let after: string | undefined = ""; left > 0 && after !== undefined;) {
     const page: MessagesPage = await queues.existing(dead.name).list({ after, limit: 1_000, signal });
     moved += await retry(reader, page.messages, signal);
     left -= page.messages.length;

@@ -107,7 +107,7 @@ async function retryGroups(
   const isWanted = (job: MessageLife): boolean => wanted.has(JSON.stringify([job.queue, patternOf(job)]));
   let moved = 0;
   for (const { name: dead } of await deadQueues(reader, signal, within))
-    for (let after: string | undefined = ""; after !== undefined; ) {
+    for (let after: string | undefined = ""; after !== undefined;) {
       const page: LivesPage = await readStep(
         queues,
         { queuedIn: [dead], states: ["failed"] },

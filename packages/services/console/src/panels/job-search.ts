@@ -61,7 +61,7 @@ export async function readJobs(
   const { clock } = reader.cluster.host;
   const queues = await reader.queues(signal);
   const jobs: (Job | undefined)[] = [];
-  for (let turnedAt = clock.now(); jobs.length < ids.length; ) {
+  for (let turnedAt = clock.now(); jobs.length < ids.length;) {
     const some = ids.slice(jobs.length, jobs.length + 5);
     jobs.push(...(await Promise.all(some.map((id) => readJob(queues, id, signal)))));
     if (clock.now() - turnedAt < turnMs) continue;
@@ -161,7 +161,7 @@ export async function jobsPage(
 
   async function* scan(): Scan<Hits> {
     const ids: number[] = [];
-    for (let [cursor, seen] = [after, 0]; !isNumberOnly; ) {
+    for (let [cursor, seen] = [after, 0]; !isNumberOnly;) {
       const { messages, next } = await readStep(queues, selection, cursor, isScan ? stepMax : rowsMax + 1);
       let readAt = clock.now();
       for (const job of messages) {

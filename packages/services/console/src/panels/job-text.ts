@@ -14,7 +14,7 @@ export function wordsOf(search: string): string[] {
 function textsOf(value: unknown): string[] {
   const texts: string[] = [];
   const seen = new Set<object>();
-  for (const rest = [value]; rest.length > 0; ) {
+  for (const rest = [value]; rest.length > 0;) {
     const one = rest.pop();
     if (typeof one !== "object" || one === null) {
       if (one !== undefined) texts.push(String(one));

@@ -53,7 +53,7 @@ export class QueueReader {
   async #list(signal: AbortSignal): Promise<readonly KnownQueue[]> {
     const queues = await this.queues(signal);
     const all: QueueInfo[] = [];
-    for (let after: string | undefined = ""; after !== undefined; ) {
+    for (let after: string | undefined = ""; after !== undefined;) {
       const page = await queues.list({ after, limit: 1_000, ...here(signal) });
       all.push(...page.queues);
       after = page.next;

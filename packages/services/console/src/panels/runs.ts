@@ -205,7 +205,7 @@ function errorsPanel(cluster: ConsoleCluster): Panel {
           const { prefix, type, name: error } = group;
           const query = { prefix, type, error, statuses: ["blocked", "failed"], limit: runsMax } as const;
           // A run keeps its place in the list, so one that fails again at once is not retried twice.
-          for (let after: string | undefined = ""; after !== undefined; ) {
+          for (let after: string | undefined = ""; after !== undefined;) {
             const { runs, next }: Answer<"runs"> = await inspector.runs({ ...query, after }, { signal });
             await actOnAll(cluster, runs, { action: "retry" }, signal, tally);
             after = tally.done === 0 && tally.failed > 0 ? undefined : next;

@@ -176,7 +176,7 @@ test("among many runs, a search says that it has not seen all, and paging finds 
   t.deepEqual(idsOf((await user.open("Runs", { search: "oldest" })).rows), ["oldest"]);
 
   const seen: string[] = [];
-  for (let after: string | undefined = ""; after !== undefined; ) {
+  for (let after: string | undefined = ""; after !== undefined;) {
     const page = await node.inspector.runs({ after, limit: 999 });
     seen.push(...page.runs.map(({ name }) => name));
     after = page.next;

@@ -50,7 +50,7 @@ export async function passBarrier(
 
 async function namesIn(files: Files, path: string, signal: AbortSignal | undefined): Promise<string[]> {
   const all: string[] = [];
-  for (let after: string | undefined; ; ) {
+  for (let after: string | undefined; ;) {
     const { names, next } = await files.list(path, { after, signal });
     all.push(...names);
     if (next === undefined) return all;

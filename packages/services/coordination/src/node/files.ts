@@ -196,7 +196,7 @@ export class FileTree implements Files {
   }
 
   async *#changes(path: string, start: number | Promise<number>, until: Until): AsyncGenerator<Change, void> {
-    for (let after = await start; ; ) {
+    for (let after = await start; ;) {
       const query = { type: "changes", path, after } as const;
       const found = (await this.#parts.longPoll.poll(query, until)) as Changes;
       if (found.forgotten > after) throw new WatchBehindError(path, after, found.forgotten);

@@ -115,7 +115,7 @@ export class ServiceNames implements Names {
     const at = `${folder}/${service}`;
     const found = new Map<NodeId, Content>();
     let reading = options;
-    for (let after: string | undefined; ; ) {
+    for (let after: string | undefined; ;) {
       const { names, next } = await this.#files.list(at, { ...reading, after });
       // This node's copy of the state is now fresh enough for the call.
       reading = { ...options, consistency: "stale", maxStalenessMs: undefined };

@@ -20,7 +20,7 @@ export class Polls extends Topics {
 
   /** Resolves with the answer to a query once it has something new. */
   async answer(query: Query, signal: AbortSignal): Promise<Answer> {
-    for (let next = query, isLast = false; ; ) {
+    for (let next = query, isLast = false; ;) {
       signal.throwIfAborted();
       if (this.#failure) throw new StoppedError(this.#failure.message);
       using interest = this.interestIn(query);

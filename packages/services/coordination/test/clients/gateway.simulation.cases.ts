@@ -3,7 +3,7 @@
 import { RemoteLog } from "@coterie/client-protocol/internal";
 import { Access } from "@coterie/client-protocol/internal/gateway";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { limits } from "../../src/core/limits.ts";
 import { changeFields, commands, questions } from "../../src/validate-requests.ts";
 import { Clients } from "../support/group.ts";

@@ -491,7 +491,7 @@ export class CoordinationModel {
   adoptOrder(machine) {
     const after = Math.max(this.forgotten, this.before.revision);
     const actual = [];
-    for (let from = after; from < this.revision; ) {
+    for (let from = after; from < this.revision;) {
       const { changes, upTo } = machine.query({ type: "changes", path: "/", after: from });
       ok(upTo > from, "a watch makes no progress");
       actual.push(...changes);

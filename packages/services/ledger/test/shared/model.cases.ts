@@ -32,7 +32,7 @@ async function partsOf(machine) {
 }
 
 async function* split(random, bytes) {
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const end = at + random.between(1, 3_000);
     yield bytes.subarray(at, end);
     at = end;

@@ -118,10 +118,7 @@ export interface Call extends Invocation {
 }
 
 export type ToGateway =
-  | Open
-  | Call
-  | { readonly kind: "close"; readonly channel: number }
-  | { readonly kind: "ping" };
+  Open | Call | { readonly kind: "close"; readonly channel: number } | { readonly kind: "ping" };
 
 export interface Limits {
   readonly callsMax: number;

@@ -70,7 +70,7 @@ export class HeldSlots {
   async #tickets(list: string, countMax: number): Promise<Ticket[]> {
     const prefix = this.#prefix + list;
     const tickets: Ticket[] = [];
-    for (let from = prefix; ; ) {
+    for (let from = prefix; ;) {
       const { entries, hasMore } = await this.#reading.range({ prefix, from }, Math.min(countMax, 1_000));
       tickets.push(...entries.map(({ value }) => JSON.parse(value) as Ticket));
       if (!hasMore || tickets.length >= countMax) return tickets;

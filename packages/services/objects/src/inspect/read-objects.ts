@@ -76,7 +76,7 @@ export async function readObject(reading: Reading, query: DetailQuery): Promise<
   const last = Math.min(record.i[2], (query.before ?? Number.POSITIVE_INFINITY) - 1);
   const first = Math.max(record.i[1], last - pageItems + 1);
   const latestItems: ObjectView["latestItems"][number][] = [];
-  for (let next = first; next <= last; ) {
+  for (let next = first; next <= last;) {
     const { entries, hasMore } = await reading.range(keys.entries("i", next, last), pageItems);
     for (const { key, value } of entries)
       latestItems.unshift({ number: numberOf(key), value: valueText(decode(value), 3_000) ?? "undefined" });

@@ -56,7 +56,7 @@ export class Reading {
     if (known) return known;
     const all = nodesPrefix(prefix);
     const members = new Map<string, Member>();
-    for (let from: string | undefined = all; from !== undefined; ) {
+    for (let from: string | undefined = all; from !== undefined;) {
       const { entries, hasMore } = await this.range({ prefix: all, from }, 200);
       for (const { key, value } of entries) {
         const member = decodeMember(key.slice(all.length), value);

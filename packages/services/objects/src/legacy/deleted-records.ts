@@ -19,7 +19,7 @@ export async function sweepDeleted(parts: Parts, registry: Registry, removals: R
   const members = [...registry.placement.members.values()].filter(({ id }) => !isClient(id));
   if (!registry.isListed || members.some(({ id }) => id < host.id)) return false;
   let failure: { readonly error: unknown } | undefined;
-  for (let from: string | undefined = dataPrefix(prefix); from !== undefined; ) {
+  for (let from: string | undefined = dataPrefix(prefix); from !== undefined;) {
     const { entries, rest } = await store.range(
       { prefix: dataPrefix(prefix), from },
       { limit: pageSize, signal },

@@ -79,7 +79,7 @@ export async function endLostConnections(parts: Parts, registry: Registry, type:
 async function endAll(parts: Parts, type: string, keys: ConnectionKeys, gateway: string): Promise<boolean> {
   const { store, objects, warn, stopped: signal } = parts;
   let page = await store.range({ prefix: keys.connection(`${gateway}.`) }, { limit: pageSize, signal });
-  for (let haveEnded = true; ; ) {
+  for (let haveEnded = true; ;) {
     const results = page.entries.map(({ key, value }) => {
       const { name, caller }: StoredConnection = JSON.parse(value);
       const id = key.slice(keys.connection("").length);

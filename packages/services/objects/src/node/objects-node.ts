@@ -255,7 +255,7 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
   /** Looks for alarms that cannot run, and removes the leftover records of deleted objects. A check that fails is repeated later. */
   async #keepStore({ wire }: Setup): Promise<void> {
     const { clock } = this.host;
-    for (let isSwept = false; !this.stopped.aborted; ) {
+    for (let isSwept = false; !this.stopped.aborted;) {
       await this.#stranded.check().catch(() => {});
       for (const type of this.#stranded.expired) await ObjectsNode.deleteExpired(this, type, wire);
       if (!isSwept)

@@ -68,7 +68,7 @@ export class DueReader {
       if (reading.range.from < from) from = reading.range.from;
       if (reading.range.to > to) to = reading.range.to;
     }
-    for (let rest: KeyRange | null = { from, to }; rest !== null && open.size > 0; ) {
+    for (let rest: KeyRange | null = { from, to }; rest !== null && open.size > 0;) {
       const page: DuePage = await readDue(store, prefix, rest, pageSize);
       for (const due of page.dues) {
         const reading = open.get(directory.placement.owner(due.type, due.name, due.version)?.id ?? "");

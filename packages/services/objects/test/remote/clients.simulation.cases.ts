@@ -1,6 +1,6 @@
 import { sleep } from "@coterie/simulation/test/waiting";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { z } from "zod";
 import { defineObject } from "../../src/index.ts";
 import { namedWorkflows } from "../../src/remote/index.ts";

@@ -1,7 +1,7 @@
 import { deepStrictEqual, ok } from "node:assert/strict";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { RecentIds } from "../../src/core/calls/recent-ids.ts";
 import { noSessions, recall, remember } from "../../src/core/calls/sessions.ts";
 import { lists, ObjectKeys, parseDue } from "../../src/core/keys.ts";

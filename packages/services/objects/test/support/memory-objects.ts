@@ -77,7 +77,7 @@ export async function startTestObjects<Types extends Definitions>(
   let works: number | undefined;
   /** Waits until no method runs, and background work has ended or has had its time. It may be waiting for the test itself. */
   const settle = async (): Promise<void> => {
-    for (let until = 0; node.activations.active > 0; ) {
+    for (let until = 0; node.activations.active > 0;) {
       const { isBusy } = node.activations;
       const started = node.metrics().objects_works;
       if (started !== works || (isBusy && until > 0)) until = system.now() + workWaitMs;
@@ -122,7 +122,7 @@ export async function startTestObjects<Types extends Definitions>(
         throw new ObjectOptionError(`advance takes a number of milliseconds from 0, not ${String(ms)}.`);
       const end = wall + ms;
       works = undefined;
-      for (let atOnce = 0, last = ""; ; ) {
+      for (let atOnce = 0, last = ""; ;) {
         await settle();
         const due = await firstDue(store, node.prefix, node.definitions);
         if (due === undefined || due.at > end) break;

@@ -4,7 +4,7 @@ import { createQueues } from "@coterie/queue";
 import { createTasks } from "@coterie/tasks";
 import { anyCharacter } from "@coterie/test-support/situations";
 import test, { type ExecutionContext } from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { decode, encode } from "../../src/core/values/json.ts";
 import { defineObject } from "../../src/index.ts";
 import { connectTasks, defineWorkflow } from "../../src/workflows/index.ts";

@@ -50,7 +50,7 @@ async function checkFilters(t: ExecutionContext, { objects, ids }) {
   t.is(await ids({ since: start + 3_000, until: new Date(start + 6_000) }), "543");
   t.is(await ids({ since: start + 6_000, until: start }), "");
   const pages = [];
-  for (let after: string | undefined; pages.length === 0 || after !== undefined; ) {
+  for (let after: string | undefined; pages.length === 0 || after !== undefined;) {
     const { runs, next } = await searchRuns(objects, { after, limit: pages.length + 1 });
     pages.push(runs.map(({ type, id }) => type[0] + id).join(" "));
     after = next;

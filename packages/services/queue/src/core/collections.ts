@@ -75,7 +75,7 @@ export interface Collections {
  * the last message of the page before.
  */
 export function* pagesOf(index: Sorted<Message>): Iterable<readonly Message[]> {
-  for (let from: Message | undefined; ; ) {
+  for (let from: Message | undefined; ;) {
     const page: Message[] = [];
     let bytes = 0;
     for (const message of index.keys(from)) {

@@ -202,7 +202,7 @@ export class Inspector {
     const clock = this.#clock;
     const deadline = clock.now() + (read.timeoutMs ?? Number.POSITIVE_INFINITY);
     const messages: Inspected[] = [];
-    for (let { after } = query; ; ) {
+    for (let { after } = query; ;) {
       const found = await this.#read({ ...query, after, limit: query.limit - messages.length }, read);
       if (found === null) throw new NoQueueError(query.queue);
       messages.push(...found.messages);

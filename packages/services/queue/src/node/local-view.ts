@@ -66,7 +66,7 @@ export class LocalView implements ProducerView, InboxView {
   async checkAfterPut(flows: Flows, numbers: readonly number[], wait: Wait): Promise<void> {
     // A node without a vote may get the result before it has applied the command.
     const hasIds = flows.some(([root]) => root!.id !== undefined);
-    for (let isBehind = hasIds && numbers.some((number) => number > this.#machine.state.lastId); ; ) {
+    for (let isBehind = hasIds && numbers.some((number) => number > this.#machine.state.lastId); ;) {
       if (isBehind) await this.#log.barrier(wait).catch((error) => rethrowAfter(numbers.length, error));
       try {
         return checkAfterPut(this.#machine.state, flows, numbers);

@@ -323,7 +323,7 @@ export class NamedQueue<Body> implements Queue<Body> {
   async #inSteps(command: CommandOf<"purge" | "move">, wait: Wait): Promise<number> {
     const step = async (cursor: object): Promise<readonly number[]> =>
       valuesOf(await this.#parts.log.propose({ ...command, ...cursor }, wait), this.name);
-    for (let sum = 0, cursor = {}; ; ) {
+    for (let sum = 0, cursor = {}; ;) {
       const [count = 0, after] = await step(cursor).catch((error) => rethrowAfter(sum, error));
       sum += count;
       if (after === undefined ? count < limits.stepMax : after === 0) return sum;

@@ -18,7 +18,7 @@ const route = {
 
 async function listAll(queue, options = {}) {
   const all = [];
-  for (let after = ""; after !== undefined; ) {
+  for (let after = ""; after !== undefined;) {
     const page = await queue.list({ limit: 1_000, ...options, after });
     all.push(...page.messages);
     after = page.next;

@@ -205,7 +205,7 @@ test("keyPriority orders a key and its list, and the key keeps its turn", (t) =>
   line.add("c", { key: "k", priority: 9 });
   for (const keyPriority of [1, 3, 2]) line.add(`${keyPriority}`, { key: "k", keyPriority });
   const listed = [];
-  for (let page = { next: undefined }; listed.length === 0 || (page.next && listed.length < 9); ) {
+  for (let page = { next: undefined }; listed.length === 0 || (page.next && listed.length < 9);) {
     page = line.list({ wanted: ["ready", "blocked"], limit: 1, after: page.next });
     listed.push(textOf(page.messages[0].message));
   }

@@ -3,7 +3,7 @@ import { OptionError } from "@coterie/host";
 import { encodePooled } from "@coterie/state-machine";
 import { depth, isShort } from "@coterie/test-support";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Machine } from "../../src/core/machine.ts";
 import { causeOf } from "../../src/node/retries/stored-error.ts";
 import { ClientCommands } from "../../src/remote/gateway/client-commands.ts";

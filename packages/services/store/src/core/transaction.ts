@@ -116,7 +116,7 @@ export function* execute(
 
 /** Returns the number of deleted keys. */
 export function* deleteRange(keyspace: Keyspace, { from, to }: KeyRange, onChange: OnChange): Steps<number> {
-  for (let [start, deleted] = [from, 0]; ; ) {
+  for (let [start, deleted] = [from, 0]; ;) {
     const keys: Bytes[] = [];
     for (const key of keyspace.keysIn({ from: start, to })) if (keys.push(key) === listedAtOnce) break;
     for (const key of keys) {

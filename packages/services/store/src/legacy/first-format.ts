@@ -87,7 +87,7 @@ function decoded<Value>(file: SqliteFile, decode: () => Value): Value {
 /** The rows of a table whose primary key is less than `end`, in order. */
 function* pages(file: SqliteFile, table: string, column: string, end: number): Iterable<readonly Row[]> {
   const sql = `SELECT * FROM ${table} WHERE ${column} > ? AND ${column} < ? ORDER BY ${column} LIMIT ${rowsInPage}`;
-  for (let after = 0; ; ) {
+  for (let after = 0; ;) {
     const rows = file.all(sql, after, end);
     if (rows.length === 0) return;
     yield rows;

@@ -51,7 +51,7 @@ function batchAt(
 ): { readonly batch: ChangeBatch; readonly isAtEnd: boolean } {
   const changes: Version[] = [];
   let isAtEnd = false;
-  for (let [looked, bytes] = [0, 0]; !isAtEnd && looked < lookedMax && bytes < batchBytes; ) {
+  for (let [looked, bytes] = [0, 0]; !isAtEnd && looked < lookedMax && bytes < batchBytes;) {
     const upTo = position.revision;
     const step = position.next();
     isAtEnd = step === undefined;

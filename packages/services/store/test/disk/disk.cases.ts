@@ -9,7 +9,7 @@ import { createRaft } from "@coterie/raft";
 import type { LogPosition } from "@coterie/state-machine";
 import { depth } from "@coterie/test-support";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Command, Query } from "../../src/core/commands.ts";
 import { allKeys } from "../../src/core/key-range.ts";
 import { Machine } from "../../src/core/machine.ts";

@@ -1,6 +1,6 @@
 import { needs } from "@coterie/test-support";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Answer, Comparison, Done, Operation } from "../../src/core/commands.ts";
 import { allKeys, type KeyRange } from "../../src/core/key-range.ts";
 import type { Page } from "../../src/core/keyspace/keyspace.ts";

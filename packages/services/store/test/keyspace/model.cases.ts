@@ -228,7 +228,7 @@ function drawStep({ isLikely, between }, machines, from) {
   const { migration, keyspace } = machines[from].state;
   const { keys, to, until, pieceBytes } = migration;
   const pieces = [];
-  for (let start = keys.from; start !== undefined; ) {
+  for (let start = keys.from; start !== undefined;) {
     const entries = [];
     let [bytes, end] = [0, undefined];
     for (const found of keyspace.in({ from: start, to: keys.to })) {

@@ -1,6 +1,6 @@
 import { values } from "@coterie/state-machine";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Command, Operation } from "../../src/core/commands.ts";
 import { compact } from "../../src/core/encoding/codec.ts";
 import { commands, results } from "../../src/core/encoding/put-codec.ts";

@@ -6,7 +6,7 @@ import { SqliteFile } from "@coterie/disk-state/internal";
 import { createHost } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { allKeys, keysWithPrefix, oneKey } from "../../src/core/key-range.ts";
 import { Machine } from "../../src/core/machine.ts";
 import { stateLimits } from "../../src/core/state.ts";

@@ -5,7 +5,7 @@ import { Access } from "@coterie/client-protocol/internal/gateway";
 import { values } from "@coterie/state-machine";
 import { depth } from "@coterie/test-support";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { servedLogLimits } from "../../../../foundation/client-protocol/src/gateway/served-log.ts";
 import { run } from "../support/run.ts";
 import { clients, gateways } from "../support/stores.ts";

@@ -1,5 +1,5 @@
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { isListing, type Query } from "../../src/core/commands.ts";
 import { common, contains, keysWithPrefix } from "../../src/core/key-range.ts";
 import { placeReplicas } from "../../src/core/shards/placement.ts";

@@ -1,6 +1,6 @@
 import { depth } from "@coterie/test-support";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Command } from "../../src/core/commands.ts";
 import { allKeys, contains, type KeyRange, oneKey } from "../../src/core/key-range.ts";
 import { Machine } from "../../src/core/machine.ts";

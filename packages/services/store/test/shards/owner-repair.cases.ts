@@ -1,6 +1,6 @@
 import { depth } from "@coterie/test-support";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { allKeys } from "../../src/core/key-range.ts";
 import { nextRepair } from "../../src/core/shards/owner-repair.ts";
 import { pieceOf } from "../../src/core/shards/pieces.ts";
@@ -24,7 +24,7 @@ function move(states, apply, [first, count, to], value) {
   if (!source || source.shard === to) return;
   apply(source.shard, { type: "give", keys: range, to, pieceBytes: 1_000 });
   const { until } = source.migration;
-  for (let from = range.from; from !== null; ) {
+  for (let from = range.from; from !== null;) {
     const { entries, end } = pieceOf(source.keyspace.in({ from, to: range.to }), 1);
     apply(to, { type: "take", keys: { from, to: end ?? range.to }, from: source.shard, until, entries });
     from = end;

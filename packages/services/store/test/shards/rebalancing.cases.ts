@@ -63,7 +63,7 @@ class Shards {
 
   /** Rebalances until no shard has anything to move. Returns the number of migrations. */
   balance(moveOf) {
-    for (let moves = 0; ; ) {
+    for (let moves = 0; ;) {
       const before = moves;
       for (const [shard, state] of this.states.entries()) {
         const move = moveOf(state);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Comparison, Operation } from "../../src/core/commands.ts";
 import { allKeys, contains, type KeyRange, keysWithPrefix, oneKey } from "../../src/core/key-range.ts";
 

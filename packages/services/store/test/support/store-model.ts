@@ -349,7 +349,7 @@ export class StoreModel {
     let id = leaseOf(command);
     if (id === undefined) {
       this.reach("a client has chosen the next id of a lease", this.leases.has(this.index));
-      for (id = this.index; this.leases.has(id); ) id++;
+      for (id = this.index; this.leases.has(id);) id++;
     }
     const { ttlMs } = this.leases.get(id) ?? command;
     this.reach("a lease is granted again with another time to live", ttlMs !== command.ttlMs);
@@ -647,7 +647,7 @@ export class StoreModel {
   compareListing(machine, shard, range) {
     const revision = this.drawRevision(shard);
     if (this.unreadable(shard, revision)) return;
-    for (let keys = range; keys; ) {
+    for (let keys = range; keys;) {
       const get = { type: "get", keys, limit: this.run.between(0, 2), counts: true };
       const [page] = machine.query({ revision, if: [], do: [get], else: [] }).answers;
       deepStrictEqual(page, this.execute(get, revision), `a page at revision ${revision}`);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Command } from "../../src/core/commands.ts";
 import { allKeys } from "../../src/core/key-range.ts";
 import type { State } from "../../src/core/state.ts";

@@ -112,7 +112,7 @@ for (const groups of [1, 2])
     for (let limit = 1; limit <= names.length; limit++) {
       const expected = names.map((key) => [key, revisions.get(key)]);
       const listed = [];
-      for (let page = { rest: {} }; page.rest !== null; ) {
+      for (let page = { rest: {} }; page.rest !== null;) {
         const { rest, revision } = page;
         page = await onNextMember((store) => store.range(rest, { limit, revision }));
         listed.push(...page.entries.map((entry) => [entry.key, entry.revision]));

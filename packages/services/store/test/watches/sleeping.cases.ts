@@ -2,7 +2,7 @@
 import { collectionSizes } from "@coterie/simulation";
 import { ManualClock } from "@coterie/test-support";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { contains, keysWithPrefix, oneKey } from "../../src/core/key-range.ts";
 import { State, stateLimits } from "../../src/core/state.ts";
 import { RecentRevisions } from "../../src/node/recent-revisions.ts";

@@ -83,7 +83,7 @@ async function startWorkers(host: Host, { life, tasks }: Process, around: Surrou
   const { leaseMs } = around.settings;
   const retries = { attemptsMax: 100, lostAttemptsMax: 100, backoffMs: leaseMs / 10, backoffMsMax: leaseMs };
   for (const [name, options] of Object.entries({ job: retries, ranked: { ...retries, concurrencyMax: 1 } }))
-    for (let isWorking = false; !isWorking; )
+    for (let isWorking = false; !isWorking;)
       try {
         await tasks.configure(name, options);
         await tasks.work<Job, string>(name, (task) => perform(host, life, task, around), {

@@ -13,7 +13,7 @@ export async function* messagesAfter<Body>(
   id: number,
   turns: Turns,
 ): AsyncGenerator<MessageInfo<Body>> {
-  for (let after: string | undefined = `ready:${id}:0:`; after !== undefined; ) {
+  for (let after: string | undefined = `ready:${id}:0:`; after !== undefined;) {
     const page = await queue.list({ ...stale, after, limit: 200 }).catch(ignoreMissing);
     for (const message of page?.messages ?? []) {
       await turns.take();

@@ -76,7 +76,7 @@ export class TaskRetries {
     let count = 0;
     let skipped = 0;
     try {
-      for (let after: string | undefined = ""; dead !== undefined && after !== undefined; ) {
+      for (let after: string | undefined = ""; dead !== undefined && after !== undefined;) {
         const page: MessagesPage | undefined = await dead
           .list({ after, limit: retriesMax, ...time.left })
           .catch(ignoreMissing);

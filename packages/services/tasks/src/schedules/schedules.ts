@@ -215,7 +215,7 @@ export class Schedules {
     const time = await this.#afterChanges(wait);
     const release = this.#store.keepAlive?.();
     try {
-      for (let after: string | undefined = ""; after !== undefined; ) {
+      for (let after: string | undefined = ""; after !== undefined;) {
         // The default time limit applies to each page.
         const left = wait.timeoutMs === undefined && after !== "" ? { ...wait, timeoutMs } : time.left;
         const page = await this.#store.list(name, after, left, all || undefined);

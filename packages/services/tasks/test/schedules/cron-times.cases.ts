@@ -1,7 +1,7 @@
 import { depth, isShort } from "@coterie/test-support";
 import test from "ava";
 import { Cron } from "croner";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { CronTimes } from "../../src/schedules/cron/cron-times.ts";
 import { parsePlain } from "../../src/schedules/cron/plain-pattern.ts";
 import { Timetable } from "../../src/schedules/firing/timetable.ts";

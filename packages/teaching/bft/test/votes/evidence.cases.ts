@@ -1,7 +1,7 @@
 import { type Random, seededRandom } from "@coterie/host";
 import { depth, isShort } from "@coterie/test-support";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { contradict, findEvidence } from "../../src/core/votes/evidence.ts";
 import { type Vote, VoteKind } from "../../src/gen/bft.ts";
 import { ByzantineMember } from "../support/byzantine-member.ts";

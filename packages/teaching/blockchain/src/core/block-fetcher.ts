@@ -107,7 +107,7 @@ export class BlockFetcher {
     this.#orphans.set(previous, { hash, bytes });
     const ready: ReceivedBlock[] = [];
     if (!this.#has(previous)) return ready;
-    for (let at = previous; ; ) {
+    for (let at = previous; ;) {
       const next = this.#orphans.get(at);
       if (!next) return ready;
       this.#orphans.delete(at);

@@ -210,7 +210,7 @@ export class ChainCore implements Core<Message, Stored, OwnEffect> {
       else if (due.size < resentMax) due.add(pending);
     }
     if (this.#unsent.length === 0) this.#unsent = Array.from(pool, ({ id }) => id).reverse();
-    for (const sizeMax = due.size + resentMax; due.size < sizeMax && this.#unsent.length > 0; ) {
+    for (const sizeMax = due.size + resentMax; due.size < sizeMax && this.#unsent.length > 0;) {
       const pending = pool.get(this.#unsent.pop()!);
       if (pending && !this.#own.has(pending.id)) due.add(pending);
     }

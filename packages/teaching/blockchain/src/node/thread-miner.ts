@@ -45,7 +45,7 @@ export function threadMiner(owner: PublicOwner, { threads = 1 }: { readonly thre
           current = undefined;
           found({ ...header, nonce: find.nonce });
         });
-        worker.on("error", (error) => host.fail(error));
+        worker.on("error", (error) => host.fail(error as Error));
         // The process may exit while a thread is mining.
         worker.unref();
         return worker;

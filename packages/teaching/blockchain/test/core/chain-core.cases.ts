@@ -1,6 +1,6 @@
 import { seededRandom } from "@coterie/node-kit";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ChainCore } from "../../src/core/chain-core.ts";
 import { hashBytes } from "../../src/core/headers/hash.ts";
 import { serializeHeader } from "../../src/core/headers/header.ts";
@@ -55,7 +55,7 @@ test("a new node fetches the whole chain from a peer, headers first [slow]", (t)
   old.drain();
   late.advance(0);
   const cores = { a: old, b: late };
-  for (let isBusy = true; isBusy; ) {
+  for (let isBusy = true; isBusy;) {
     isBusy = false;
     for (const [from, core] of Object.entries(cores))
       for (const effect of core.drain()) {

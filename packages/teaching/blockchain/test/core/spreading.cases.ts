@@ -40,7 +40,7 @@ class Nodes {
   /** Delivers all messages, and returns them as `from kind to`, with the other effects. */
   settle() {
     const log = [];
-    for (let length = -1; length < log.length; ) {
+    for (let length = -1; length < log.length;) {
       length = log.length;
       for (const [id, core] of Object.entries(this.cores))
         for (const effect of core.drain().flatMap((one) => [one, ...(one.whenDurable ?? [])])) {

@@ -1,5 +1,5 @@
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ancestorOf, changeBetween } from "../../src/core/headers/chain-header.ts";
 import { targetOf } from "../../src/core/headers/target.ts";
 import {

@@ -45,7 +45,7 @@ export async function world(
       await leave();
       await transport[Symbol.asyncDispose]();
       process.off("exit", onExit);
-      if (process.connected) process.disconnect();
+      if (process.connected) process.disconnect?.();
     },
   });
 }

@@ -43,9 +43,7 @@ export interface UnknownOperation<Input> extends Invoked<Input> {
 
 /** One operation on the system under test, as seen by its client. */
 export type Operation<Input = unknown, Output = unknown> =
-  | CompletedOperation<Input, Output>
-  | FailedOperation<Input>
-  | UnknownOperation<Input>;
+  CompletedOperation<Input, Output> | FailedOperation<Input> | UnknownOperation<Input>;
 
 /** All operations in the order in which they were recorded. */
 export type History<Input = unknown, Output = unknown> = readonly Operation<Input, Output>[];

@@ -168,7 +168,7 @@ function runInTurns(searches: readonly AnySearch[], budget: BudgetTracker): void
 
 /** Runs one search for at most `slice` steps. Returns false if the budget is used up. */
 function advance(search: AnySearch, slice: number, budget: BudgetTracker): boolean {
-  for (let left = slice; left > 0 && search.verdict === "unknown"; ) {
+  for (let left = slice; left > 0 && search.verdict === "unknown";) {
     const granted = budget.grant(left);
     if (granted === 0) return false;
     const { steps, bytes } = search;

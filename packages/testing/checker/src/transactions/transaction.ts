@@ -12,8 +12,7 @@ export type Value = string | number;
  * which is null in the input, and in the output of a key that was never written.
  */
 export type ListAppendStep =
-  | readonly ["append", Key, Value]
-  | readonly ["r", Key, (readonly Value[] | null)?];
+  readonly ["append", Key, Value] | readonly ["r", Key, (readonly Value[] | null)?];
 
 /** One step of a register transaction: `["w", key, value]` writes, `["r", key, value]` reads. */
 export type RegisterStep = readonly ["w", Key, Value] | readonly ["r", Key, (Value | null)?];

@@ -1,6 +1,6 @@
 import { runInNewContext } from "node:vm";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ModelError } from "../../src/errors.ts";
 import { canonical, same } from "../../src/history/canonical.ts";
 

@@ -1,5 +1,5 @@
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { HistoryError } from "../../src/errors.ts";
 import { formatHistory, parseHistory, readHistory } from "../../src/history/json-lines.ts";
 import { createRecorder } from "../../src/history/recorder.ts";

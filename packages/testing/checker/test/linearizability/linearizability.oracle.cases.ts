@@ -1,5 +1,5 @@
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { History } from "../../src/history/operation.ts";
 import { checkLinearizable } from "../../src/linearizability/check.ts";
 import { illegal, type Model, unseen } from "../../src/linearizability/model.ts";

@@ -1,5 +1,5 @@
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Configuration } from "../../src/linearizability/configuration.ts";
 import { Memo } from "../../src/linearizability/memo.ts";
 import { type Span, Timeline } from "../../src/linearizability/timeline.ts";

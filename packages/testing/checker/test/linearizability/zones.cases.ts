@@ -1,5 +1,5 @@
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { checkLinearizable } from "../../src/linearizability/check.ts";
 import { unseen } from "../../src/linearizability/model.ts";
 import type { Call } from "../../src/linearizability/states.ts";

@@ -1,6 +1,6 @@
 // Stories must match the history and their titles.
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type Anomaly, checkTransactions, type Operation, type TransactionStep } from "../../src/index.ts";
 
 type Transaction = Extract<

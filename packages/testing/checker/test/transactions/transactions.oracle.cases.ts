@@ -1,5 +1,5 @@
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { History, Operation } from "../../src/history/operation.ts";
 import { isolationLevels } from "../../src/transactions/anomaly.ts";
 import { checkTransactions } from "../../src/transactions/check.ts";

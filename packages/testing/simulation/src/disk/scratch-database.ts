@@ -73,7 +73,7 @@ export class ScratchDatabase {
   read(ending: Ending): Uint8Array {
     const fd = openSync(this.#path + ending, "r");
     try {
-      for (let length = 0; ; ) {
+      for (let length = 0; ;) {
         if (length === buffer.length) buffer = Buffer.concat([buffer], 2 * length + 65_536);
         const count = readSync(fd, buffer, length, buffer.length - length, length);
         if (count === 0) return new Uint8Array(buffer.buffer, buffer.byteOffset, length);

@@ -84,7 +84,7 @@ export class Shrinker<Node, Call> {
   async #leaveOut(): Promise<void> {
     let part = Math.ceil(this.#best.steps.length / 2);
     while (part >= 1 && this.#runs < this.#runsMax) {
-      for (let from = 0; from < this.#best.steps.length; ) {
+      for (let from = 0; from < this.#best.steps.length;) {
         const steps = this.#best.steps.filter((_, i) => i < from || i >= from + part);
         const dropped = await this.#try({ ...this.#best, steps });
         if (!dropped) from += part;

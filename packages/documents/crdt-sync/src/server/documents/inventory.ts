@@ -84,7 +84,7 @@ export class Inventory {
   *#names(wanted: readonly string[] | undefined): Iterable<string> {
     const { catalog } = this.#documents;
     if (wanted) return yield* wanted.filter((name) => catalog.has(name));
-    for (let after: string | undefined; ; ) {
+    for (let after: string | undefined; ;) {
       [after] = catalog.page({ after, limit: 1 }).names;
       if (after === undefined) return;
       yield after;

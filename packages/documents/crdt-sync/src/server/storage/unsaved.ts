@@ -50,7 +50,7 @@ export class Unsaved {
   updates(name: string): Uint8Array[] {
     const found: Uint8Array[] = [];
     for (const { updates } of this.#byName.get(name) ?? [])
-      for (const reader = new Reader(updates?.bytes() ?? new Uint8Array()); reader.left > 0; )
+      for (const reader = new Reader(updates?.bytes() ?? new Uint8Array()); reader.left > 0;)
         found.push(reader.block());
     return found;
   }

@@ -66,7 +66,7 @@ export class JournalShare implements Journal {
   async replay(replay: Replay): Promise<void> {
     const found = this.#part.takeFound();
     if (found === undefined) {
-      for (let next = this.start; ; ) {
+      for (let next = this.start; ;) {
         const step = await this.#step(next, readBytes);
         if (step.length === 0) return;
         for (const { sequence, records } of step) for (const record of records) replay(record, sequence);
@@ -93,7 +93,7 @@ export class JournalShare implements Journal {
     if (this.#last === undefined && first.length > 0 && first.length === records.length)
       return write(this.#part.number(), first);
     const writing: Promise<unknown>[] = [this.#last ?? this.#journal.append([])];
-    for (let at = 0; at < records.length; ) {
+    for (let at = 0; at < records.length;) {
       const taken = fitting(records, at, recordBytesMax);
       at += taken.length;
       writing.push(write(this.#part.number(), taken));

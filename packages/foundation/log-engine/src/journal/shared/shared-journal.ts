@@ -336,7 +336,7 @@ export class SharedJournal implements AsyncDisposable {
       for (const abandon of members) await abandon(damage);
     };
     await Promise.all(Array.from({ length: abandoningMax }, work));
-    for (let at = this.#oldest(); at < position && !this.#closed; ) {
+    for (let at = this.#oldest(); at < position && !this.#closed;) {
       const { records = [], next = at } = (await this.#journal.read(at, moveBytes)) ?? {};
       await Promise.all(records.map((bytes) => this.#move(bytes, at, next)));
       const before = at;
@@ -351,7 +351,7 @@ export class SharedJournal implements AsyncDisposable {
     const enough = this.#counters.movedBytes + bytesMax;
     const positions = this.#positionsBefore(until);
     let at = this.#journal.start;
-    for (let i = 0; i < positions.length; ) {
+    for (let i = 0; i < positions.length;) {
       if (this.#counters.movedBytes >= enough || this.#closed) return at;
       // The groups may have dropped records meanwhile.
       at = Math.max(at, Math.min(until, this.#oldest()));

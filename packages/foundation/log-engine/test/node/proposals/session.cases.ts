@@ -8,7 +8,7 @@ import {
 } from "@coterie/state-machine";
 import { outcomeOf } from "@coterie/test-support";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type Command, Registers } from "../../../src/contract/registers.ts";
 import {
   BusyError,

@@ -64,7 +64,7 @@ export class OutgoingStream {
       for await (const produced of piecesOf(source(offset, { from, signal }))) {
         this.#awaited = undefined;
         const piece = bytesOf(produced);
-        for (let i = 0; i < piece.length; ) {
+        for (let i = 0; i < piece.length;) {
           const length = Math.min(Math.ceil(chunkBytes), piece.length - i);
           const wanted = at + (length <= wholeBytesMax ? length : 1);
           if (wanted > this.#credit) await this.#waitUntil(() => wanted <= this.#credit);

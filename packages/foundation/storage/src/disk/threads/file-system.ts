@@ -110,7 +110,7 @@ export class FileSystem {
   }
 
   async write(fd: number, position: number, bytes: Uint8Array): Promise<void> {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const part = bytes.subarray(at, at + callBytesMax);
       // A program that simulates syncs must see what they cover.
       at += isReplaced("fdatasync")

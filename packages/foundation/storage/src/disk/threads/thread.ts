@@ -123,7 +123,7 @@ export class DiskThread {
 
   async #awaitSync(request: Request): Promise<void> {
     // The notification of the previous sync may come late. A failure arrives as a message, perhaps before the notification.
-    for (let state = syncing, ended = Atomics.load(this.#cells, 2); state === syncing; ) {
+    for (let state = syncing, ended = Atomics.load(this.#cells, 2); state === syncing;) {
       await Atomics.waitAsync(this.#cells, 2, ended).value;
       if (this.#request !== request) return;
       // The count is read before the state, so that a sync which ends in between still ends the next wait.

@@ -152,7 +152,7 @@ export class GroupCommitter implements FolderWriter {
   async read(position: number, bytesMax: number): Promise<Excerpt | undefined> {
     if (this.#closing) throw new JournalClosedError();
     const end = this.#durable;
-    for (let at = position; ; ) {
+    for (let at = position; ;) {
       if (at >= end) return { records: [], next: at };
       const excerpt = await this.#segments.read(at, bytesMax);
       if (excerpt === undefined || excerpt.records.length > 0) return excerpt;
@@ -249,7 +249,7 @@ export class GroupCommitter implements FolderWriter {
   async #run(): Promise<void> {
     // All appends of this turn of the event loop go in the first batch.
     await null;
-    for (let turns = 0; ; )
+    for (let turns = 0; ;)
       if (!this.#filling.empty && this.#hasFreeFile) {
         await this.#begin();
         turns = 0;

@@ -20,7 +20,7 @@ export async function salvageRecords(disk: Disk, folder: string, identity: strin
       return new Uint8Array();
     });
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-    for (let at = 0; at + recordHeaderBytes <= bytes.length; ) {
+    for (let at = 0; at + recordHeaderBytes <= bytes.length;) {
       const isBlank = view.getUint32(at + 4, true) === 0;
       const header = isBlank ? undefined : readRecord(bytes, view, at, base + at, bytes.length - at, seed);
       const content = at + recordHeaderBytes;

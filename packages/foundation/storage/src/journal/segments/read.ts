@@ -115,7 +115,7 @@ function recordsOf(
 ): Excerpt | "missing" | undefined {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const records: Uint8Array[] = [];
-  for (let used = 0; ; ) {
+  for (let used = 0; ;) {
     const offset = first + used;
     const header = readRecord(bytes, view, used, segment.base + offset, segment.bytes - offset, identity);
     if (typeof header !== "object") return used === 0 ? header : { records, next: segment.base + offset };

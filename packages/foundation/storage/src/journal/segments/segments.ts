@@ -88,7 +88,7 @@ export class Segments {
     await this.#extent?.store();
     for (const segment of [...this.#used]) {
       await this.#unlessTrimmed(segment, inspectSegment(this.#disk, segment.path, this.#settings.identity));
-      for (let at = segment.base + segmentHeaderBytes; at < Math.min(end, segment.end); ) {
+      for (let at = segment.base + segmentHeaderBytes; at < Math.min(end, segment.end);) {
         const excerpt = await this.read(at, verifyBytes);
         if (excerpt === undefined) break;
         yield excerpt.next - at;

@@ -69,7 +69,7 @@ function similarPairs(before: readonly string[], after: readonly string[]): [num
       scores[left]![right] = Math.max(paired, scores[left + 1]![right]!, scores[left]![right + 1]!);
     }
   const pairs: [number, number][] = [];
-  for (let [left, right] = [0, 0]; left < lefts.length && right < rights.length; )
+  for (let [left, right] = [0, 0]; left < lefts.length && right < rights.length;)
     if (scores[left]![right] === scores[left]![right + 1]) right++;
     else if (scores[left]![right] === scores[left + 1]![right]) left++;
     else pairs.push([left++, right++]);

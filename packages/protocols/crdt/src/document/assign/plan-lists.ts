@@ -89,7 +89,7 @@ function sourcesOf({ before, after, hunks }: Comparison): Map<number, number> {
     }
   const moved = new Set(sources.values());
   for (const [from, to, start, end] of hunks)
-    for (let [source, at] = [from, start]; source < to && at < end; )
+    for (let [source, at] = [from, start]; source < to && at < end;)
       if (moved.has(source)) source++;
       else if (sources.has(at)) at++;
       else sources.set(at++, source++);

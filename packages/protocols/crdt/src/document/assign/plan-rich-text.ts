@@ -47,7 +47,7 @@ function formatsOf(runs: readonly FormattedText[], wanted: readonly Piece[]): Fo
   let [from, next, runEnd] = [0, 0, 0];
   let present: ReadonlyMap<string, string> = new Map();
   for (const { insert, marks } of wanted)
-    for (const end = from + insert.length; from < end; ) {
+    for (const end = from + insert.length; from < end;) {
       if (from === runEnd) {
         present = toMarks(runs[next]!.attributes);
         runEnd += runs[next++]!.insert.length;

@@ -100,7 +100,7 @@ export class Rebase {
     let rank = 0;
     for (const { replica, seq: first, size, visible } of this.elements.inOrder) {
       if (!visible) continue;
-      for (let seq = first; seq < first + size; ) {
+      for (let seq = first; seq < first + size;) {
         const at = log.contentOf(replica, seq);
         const inRun = Math.min(log.last(log.runOf(replica, seq)) + 1, first + size) - seq;
         const piece = this.old.content.runLength(replica, at, inRun);

@@ -219,7 +219,7 @@ class Plan {
   #holdMoves(): void {
     const moves = findMoves(nested(this.#added), nested(this.#removed));
     // A move that stays may contain the destination of another one.
-    for (let size = -1; size !== moves.size; ) {
+    for (let size = -1; size !== moves.size;) {
       size = moves.size;
       for (const [copy, original] of moves) {
         if (!copy.isStuck && !this.holds(copy.entry)) continue;

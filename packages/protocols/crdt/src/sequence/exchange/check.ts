@@ -15,7 +15,7 @@ export function checkReference(operation: Operation, staged: Staged): void {
   }
   const lowest = lowestRef(operation);
   const highest = highestRef(operation);
-  for (let seq = lowest; seq <= highest; ) {
+  for (let seq = lowest; seq <= highest;) {
     if (!staged.isElement(refReplica, seq)) fail("refers to one that is not an insertion");
     const last = seq === highest ? seq : Math.min(highest, staged.lastOfRun(refReplica, seq));
     if (kind > INSERT_LEFT && !staged.removable(refReplica, seq, last))

@@ -401,7 +401,7 @@ export class Stage {
     const { log } = this.#sequence;
     const { replica } = operation;
     const end = Math.min(operation.seq + known, log.next(replica));
-    for (let seq = operation.seq; seq < end; ) {
+    for (let seq = operation.seq; seq < end;) {
       const run = log.runOf(replica, seq);
       const size = Math.min(end, log.last(run) + 1) - seq;
       const offset = seq - operation.seq;

@@ -142,7 +142,7 @@ export class DocumentReader {
       throw new LimitExceededError(`The sequence would have more than ${this.#elementsMax} elements.`);
     const stretches = this.#stretches;
     if (stretches === undefined) return;
-    for (let rest = size; rest > 0; ) {
+    for (let rest = size; rest > 0;) {
       if (this.#left === 0) {
         this.#gone = !this.#gone;
         this.#left = stretches.uint();

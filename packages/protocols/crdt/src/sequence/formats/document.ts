@@ -141,7 +141,7 @@ export class DocumentWriter {
     const forward = log.kind(run) === REMOVE_FORWARD;
     const { tree } = this.#scratch;
     let seq = log.refSeq(run);
-    for (let rest = log.size(run); rest > 0; ) {
+    for (let rest = log.size(run); rest > 0;) {
       tree.seekElement(refReplica, seq);
       const size = Math.min(rest, forward ? tree.size - tree.offset : tree.offset + 1);
       const kind = forward ? REMOVE_FORWARD : REMOVE_BACKWARD;
@@ -195,7 +195,7 @@ export class DocumentWriter {
       if (!tree.removed) continue;
       const replica = this.#numbers[tree.replica]!;
       const end = tree.seq + tree.size;
-      for (let seq = tree.seq; seq < end; ) {
+      for (let seq = tree.seq; seq < end;) {
         scratch.seekElement(replica, seq);
         const size = Math.min(end - seq, scratch.size - scratch.offset);
         if (!scratch.removed) this.#hide(replica, seq, size);
@@ -247,7 +247,7 @@ export class DocumentWriter {
     for (let i = 0; i < runs.length; i += 2) {
       const replica = runs[i]!;
       const run = runs[i + 1]!;
-      for (let at = log.content(run), end = at + log.size(run); at < end; ) {
+      for (let at = log.content(run), end = at + log.size(run); at < end;) {
         const size = this.#content.runLength(replica, at, end - at);
         if (this.#content.isDropped(replica, at) !== gone) {
           stretches.uint(length);

@@ -88,7 +88,7 @@ export class EmptinessProof {
     let isErased = true;
     let left = 0;
     for (const { size, segment } of this.#insertions)
-      for (let rest = size; rest > 0; ) {
+      for (let rest = size; rest > 0;) {
         if (left === 0) {
           isErased = !isErased;
           left = stretches.uint();

@@ -37,7 +37,7 @@ export class ElementsAt {
       do {
         const { replica, seq: first } = tree;
         const end = Math.min(first + tree.size, seen[replica]!);
-        for (let seq = first; seq < end; ) {
+        for (let seq = first; seq < end;) {
           const visible = isVisible(replica, seq);
           let size = 1;
           while (seq + size < end && isVisible(replica, seq + size) === visible) size++;

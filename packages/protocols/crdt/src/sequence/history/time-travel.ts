@@ -49,7 +49,7 @@ function eachKept(
 ): void {
   eachElement(sequence, pasts, (replica, seq, size, there) => {
     const first = sequence.log.contentOf(replica, seq);
-    for (let at = first; at < first + size; ) {
+    for (let at = first; at < first + size;) {
       const count = content.runLength(replica, at, first + size - at);
       if (!content.isDropped(replica, at) && !content.hides(replica, at))
         visit(replica, at, at + count, there);
@@ -90,7 +90,7 @@ export function eachElement(
   do {
     const { replica, seq: first } = tree;
     const end = first + tree.size;
-    for (let seq = first; seq < end; ) {
+    for (let seq = first; seq < end;) {
       const there = thereAt(replica, seq);
       let next = seq + 1;
       while (next < end && thereAt(replica, next).every((is, past) => is === there[past])) next++;

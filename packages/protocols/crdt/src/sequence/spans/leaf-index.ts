@@ -33,7 +33,7 @@ export class LeafIndex {
       this.#end = to;
       return;
     }
-    for (let seq = from; seq < to; ) seq = this.#assignWithin(seq, to, leaf);
+    for (let seq = from; seq < to;) seq = this.#assignWithin(seq, to, leaf);
   }
 
   /** Extends the last range to `to`. */

@@ -359,7 +359,7 @@ export class UndoHistory<Content extends Joinable>
     }
     this.#removeGone(gone);
     indexes.sort((a, b) => b - a);
-    for (let i = 0; i < indexes.length; ) {
+    for (let i = 0; i < indexes.length;) {
       let count = 1;
       while (indexes[i + count] === indexes[i]! - count) count++;
       this.target.remove(indexes[i]! - count + 1, count);

@@ -1,7 +1,7 @@
 import { mock } from "node:test";
 import { mutableCausalContext } from "@coterie/clocks";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { causalCounter } from "../../../src/counters/causal-counter.ts";
 import { SharedContext } from "../../../src/document/lattices/shared-context.ts";
 import {

@@ -2,7 +2,7 @@
 
 import { depth } from "@coterie/test-support";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   createDocument,
   createText,

@@ -1,6 +1,6 @@
 // A program with an older schema works together with newer ones, and forwards the parts it does not know.
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { readRaw } from "../../../src/document/exchange/raw-document.ts";
 import { DOCUMENT } from "../../../src/document/formats/stored-document.ts";
 import { UPDATE } from "../../../src/document/formats/update.ts";

@@ -1,6 +1,6 @@
 import { depth, isShort } from "@coterie/test-support";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createDocument, decodeDocument, schema } from "../../../src/index.ts";
 import {
   documents,

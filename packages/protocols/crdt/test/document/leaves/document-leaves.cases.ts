@@ -2,7 +2,7 @@
 
 import { depth } from "@coterie/test-support";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 // Internal: the lattice of a bounded counter in a document.
 import { changeGeneration, resettable } from "../../../src/document/leaves/resettable.ts";
 import {

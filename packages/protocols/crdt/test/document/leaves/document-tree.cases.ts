@@ -1,6 +1,6 @@
 // Trees in documents: with resets, time travel, undo and discarded history.
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createDocument, type Document, decodeDocument, schema, type TreeView } from "../../../src/index.ts";
 
 const { map, record, movableTree, text } = schema;

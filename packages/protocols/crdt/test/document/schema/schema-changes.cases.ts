@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { depth } from "@coterie/test-support";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createDocument, decodeDocument, documentSource, integer, json, schema } from "../../../src/index.ts";
 
 const { map, record, text, lwwRegister } = schema;

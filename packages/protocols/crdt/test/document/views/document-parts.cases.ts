@@ -1,6 +1,6 @@
 import { depth } from "@coterie/test-support";
 import test from "ava";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createDocument, decodeDocument, type FormattedText, schema } from "../../../src/index.ts";
 import { MovableListModel } from "../../support/models/movable-list.ts";
 import { RichTextModel } from "../../support/models/rich-text.ts";

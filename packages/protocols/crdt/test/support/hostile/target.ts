@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { CrdtError } from "../../../src/index.ts";
 import { type Mutation, mutations } from "../mutations.ts";
 

@@ -315,7 +315,7 @@ export class Membership {
   async #caughtUp(id: NodeId, wait: Wait, firstDeadline: number): Promise<number> {
     const { clock, core, heartbeatIntervalMs, timeoutFor } = this.#parts;
     const catchUp = new CatchUp(core, id);
-    for (let deadline = firstDeadline; ; ) {
+    for (let deadline = firstDeadline; ;) {
       wait.signal?.throwIfAborted();
       if (this.#stopped) throw this.#stopped();
       const { role, leader } = core.inspection;

@@ -73,7 +73,7 @@ function seedOf(value: Value): bigint {
 /** Lamping and Veach's jump consistent hash. */
 function jump(seed: bigint, buckets: number): number {
   let bucket = 0;
-  for (let state = seed, next = 0; next < buckets; ) {
+  for (let state = seed, next = 0; next < buckets;) {
     bucket = next;
     state = BigInt.asUintN(64, state * 2862933555777941757n + 1n);
     next = Math.floor((bucket + 1) * (2 ** 31 / (Number(state >> 33n) + 1)));

@@ -35,7 +35,7 @@ export class PageAllocator {
 
   #gap(count: number): number | undefined {
     if (this.#free < count) return undefined;
-    for (let at = this.#pages.indexOf(free); at >= 0 && at + count <= this.#end; ) {
+    for (let at = this.#pages.indexOf(free); at >= 0 && at + count <= this.#end;) {
       let end = at + 1;
       while (end < at + count && this.#pages[end] === free) end++;
       if (end === at + count) return at;

@@ -41,7 +41,7 @@ export class TemporaryOverflow implements Overflow, AsyncDisposable {
     const page = this.#pages.allocate(Math.ceil(bytes.length / pageBytes));
     const stored: StoredSegment = { page, length: bytes.length, sum: crc32(bytes), references: 1 };
     try {
-      for (let done = 0; done < bytes.length; )
+      for (let done = 0; done < bytes.length;)
         done += writeSync(this.#file, bytes, done, bytes.length - done, page * pageBytes + done);
       return stored;
     } catch {

@@ -55,7 +55,7 @@ export class Watch {
       if (!this.hasEventsLeft) return undefined;
     }
     const events: wire.Event[] = [];
-    for (let bytes = 0; this.hasEventsLeft && !(fragment && bytes > fragmentBytes); ) {
+    for (let bytes = 0; this.hasEventsLeft && !(fragment && bytes > fragmentBytes);) {
       const event = eventOf(this.#changes[this.#sent++]!, prevKv);
       events.push(event);
       bytes += sizeOf(event.kv) + sizeOf(event.prevKv);

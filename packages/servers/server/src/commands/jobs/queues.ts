@@ -21,7 +21,7 @@ const results = {
 
 export async function countJobs(options: GatewayOptions): Promise<void> {
   const all: QueueRow[] = [];
-  for (let after: string | undefined = ""; after !== undefined; ) {
+  for (let after: string | undefined = ""; after !== undefined;) {
     const page: { queues: QueueRow[]; next?: string } = await askGateway(options, {
       method: "GET",
       path: ["queues"],

@@ -59,7 +59,7 @@ async function renew(
   silenceMs: number,
   over: AbortSignal,
 ): Promise<string | undefined> {
-  for (let renewed = performance.now(); ; ) {
+  for (let renewed = performance.now(); ;) {
     await sleep(silenceMs / 5, undefined, { signal: over }).catch(() => {});
     const asked = performance.now();
     try {

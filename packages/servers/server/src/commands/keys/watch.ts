@@ -8,7 +8,7 @@ const everyMs = 250;
 
 /** Prints a key's revision and value whenever they change, until `signal` is aborted. */
 export async function watch(client: StoreClient, key: string, signal: AbortSignal): Promise<void> {
-  for (let shown = ""; !signal.aborted; ) {
+  for (let shown = ""; !signal.aborted;) {
     try {
       const found = await client.get(key);
       // After a restore, the same revision can have another value.

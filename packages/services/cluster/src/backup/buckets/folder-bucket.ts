@@ -98,7 +98,7 @@ export class FolderBucket implements Bucket {
       ] as const;
       try {
         const [file, folder] = await Promise.all(opening);
-        for (let at = 0; at < bytes.length; ) at += (await file.write(bytes, at)).bytesWritten;
+        for (let at = 0; at < bytes.length;) at += (await file.write(bytes, at)).bytesWritten;
         await sync(file);
         // Unlike a rename, a link fails if the name exists.
         if (!(await link(temporary, path).then(() => true, unless("EEXIST")))) return false;

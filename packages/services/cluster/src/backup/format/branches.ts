@@ -99,7 +99,7 @@ export class Branch {
   /** The last intact segment up to a number. */
   async linkUpTo(highest: number): Promise<Link | undefined> {
     const lowest = this.head?.header.branch?.first ?? 1;
-    for (let number = highest, wrongKeys = 0; number >= lowest && wrongKeys < wrongKeysMax; ) {
+    for (let number = highest, wrongKeys = 0; number >= lowest && wrongKeys < wrongKeysMax;) {
       const hole = this.#holes.find(({ first, last }) => first <= number && number <= last);
       if (hole) number = hole.first - 1;
       else if (this.#links.has(number)) return this.#links.get(number);
@@ -150,7 +150,7 @@ export async function openRecent(
   needed: number = Number.POSITIVE_INFINITY,
 ): Promise<Branch[]> {
   let opened: Branch[] = [];
-  for (let from = Math.min(needed, await root.lastReplaced()); ; ) {
+  for (let from = Math.min(needed, await root.lastReplaced()); ;) {
     opened = await openBranches(root, { from, opened, known });
     let source = opened.findLast(({ head }) => head?.header.branch?.isSettled);
     let lowest = source?.id ?? 1;

@@ -24,7 +24,7 @@ export function compress(clock: Clock, bytes: Uint8Array): Promise<Uint8Array[]>
 /** The bytes must be authenticated. */
 export async function decompress(clock: Clock, bytes: Buffer): Promise<Buffer> {
   const blocks = async function* (): AsyncIterable<Uint8Array> {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const end = at + 4 + bytes.readUInt32LE(at);
       yield brotliDecompressSync(bytes.subarray(at + 4, end), { maxOutputLength: blockBytes });
       at = end;

@@ -232,7 +232,7 @@ export class Objects {
   }
 
   async *names(folder: string, from = ""): AsyncIterable<string> {
-    for (let after = from; ; ) {
+    for (let after = from; ;) {
       const names = await this.#list(folder, after);
       if (names.length === 0) return;
       yield* names;

@@ -73,7 +73,7 @@ export async function* listSpans(objects: Objects, first: number): AsyncIterable
   const none = Number.POSITIVE_INFINITY;
   let merged = await listMerged(objects, first);
   let [singles, single] = [listSingles(objects, first), first - 1];
-  for (let next = first, at = 0; next < none; ) {
+  for (let next = first, at = 0; next < none;) {
     const span = merged[at];
     if (span && span.first <= next) {
       if (span.last >= next) yield { first: next, last: span.last };
@@ -123,7 +123,7 @@ function* namesOf(sources: Iterable<Source>): Iterable<string> {
 export async function* readSegments(objects: Objects, first: number, last: number): AsyncIterable<Buffer> {
   const failed = new Set<string>();
   let damage: Error | undefined;
-  for (let next = first; next <= last; ) {
+  for (let next = first; next <= last;) {
     const spans = (await listMerged(objects, next, last)).filter((span) => !failed.has(mergedName(span)));
     const sources = sourcesOf(next, last, spans);
     let source = sources.next().value!;

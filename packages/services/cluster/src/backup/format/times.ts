@@ -74,7 +74,7 @@ export function corrections(
   };
   // A clock is wrong if the backup ends in the future by it.
   const plausible = offsets.findLastIndex((offset) => end + offset - offsets.at(-1)! <= wall + toleranceMs);
-  for (let i = plausible < 0 ? jumps.length - 1 : trust(plausible, jumps.length); i > 0; ) {
+  for (let i = plausible < 0 ? jumps.length - 1 : trust(plausible, jumps.length); i > 0;) {
     const { from, to } = jumps[i] ?? { from: 0, to: 0 };
     const slackMs = toleranceMs + Math.abs(to - from) / 100;
     const same = offsets.slice(0, i).findLastIndex((offset) => Math.abs(offset - offsets[i]!) <= slackMs);

@@ -39,7 +39,7 @@ export async function awaitStop(
   tell: (text: string, isProblem: boolean) => void,
 ): Promise<BranchStart["replaces"] | undefined> {
   const text = `Another instance of cluster ${cluster} still writes to ${root.url}. COTERIE_RESTORE=auto replaces a lost disk, and is no way to deploy with an overlap. For that, run the program as clients of a server (COTERIE_URL): see the guide "Deploy on hosts without disks". Otherwise, stop the other instance before this one starts. For staging, set COTERIE_RESTORE to the backup's URL and COTERIE_RESTORE_PAUSED to true, and give this cluster its own COTERIE_CLUSTER and COTERIE_BACKUP_URL.`;
-  for (const until = asker.clock.now() + patienceMs; asker.clock.now() < until; ) {
+  for (const until = asker.clock.now() + patienceMs; asker.clock.now() < until;) {
     const asked = defaultBranch(await openRecent(root), cluster);
     if (asked?.head?.header.cluster !== cluster) return undefined;
     const survivors = await Promise.all((await root.survivors()).map((id) => Branch.open(root, id)));

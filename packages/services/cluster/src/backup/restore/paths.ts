@@ -63,7 +63,7 @@ export async function* findPaths(root: Archive, request: PathRequest): AsyncIter
     ...(request.branch === undefined ? othersThan(chosen, branches) : []),
   ];
   const isExact = found?.isExact ?? chosen.holeUpTo(chosen.last) < (wanted?.number ?? 0);
-  for (let point = wanted; point; ) {
+  for (let point = wanted; point;) {
     const { branch, number, header } = point;
     const isShort = point !== wanted || !isExact;
     for await (const route of routesTo(branches, point)) {

@@ -78,7 +78,7 @@ async function search({ branch, first, last }: Stretch, at: number): Promise<Lin
   if (!isKept) await branch.list();
   const lowest = isKept ? Math.max(first, oldest.first) : first;
   let low = lowest - 1;
-  for (let high = last; low < high; ) {
+  for (let high = last; low < high;) {
     const middle = Math.ceil((low + high) / 2);
     const link = await branch.linkUpTo(middle);
     if (!link || link.number <= low || link.header.time <= at) low = middle;
@@ -165,7 +165,7 @@ export async function findRanges(root: Archive): Promise<BackupRange[]> {
   const ranges: BackupRange[] = [];
   for (const branch of branches) await branch.list();
   for (const branch of branches.toReversed())
-    for (let link = await branch.pointUpTo(branch.last); link; ) {
+    for (let link = await branch.pointUpTo(branch.last); link;) {
       const { run, time: to, cluster, branch: start } = link.header;
       let from: number | undefined;
       for await (const { base, legs } of routesTo(branches, { ...link, branch }))

@@ -87,7 +87,7 @@ async function read(
 }
 
 async function* singles(archive: Archive, first: number, last: number): AsyncIterable<Buffer> {
-  for (let next = first; next <= last; ) {
+  for (let next = first; next <= last;) {
     const names: string[] = [];
     // Nothing is read ahead until the first segment has proved to be small.
     const end = next === first ? first : last;

@@ -272,7 +272,7 @@ export class Uploader implements Disposable {
   /** The record and the logs of one moment. */
   async #cut(): Promise<{ record: ClusterRecord; logs: CutLogs; moment: Moment }> {
     const deadline = this.#deadline();
-    for (let names = this.#groupsOf(this.#parts.knownRecord()); ; ) {
+    for (let names = this.#groupsOf(this.#parts.knownRecord()); ;) {
       const logs = await CutLogs.take(this.#parts, names, this.ends, deadline);
       const [moment, count] = [this.#note(), names.length];
       const record = structuredClone(await this.#parts.record.read(null, deadline.rest()));

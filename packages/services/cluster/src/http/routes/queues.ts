@@ -139,7 +139,7 @@ async function deleteFailed(cluster: ClusterHandle, queue: Queue, wait: Wait): P
   if (deadLetters === null || !(await queues.names(wait)).includes(deadLetters)) return 0;
   const dead = queues.existing(deadLetters);
   let count = 0;
-  for (let after: string | undefined = ""; after !== undefined; ) {
+  for (let after: string | undefined = ""; after !== undefined;) {
     const page: Awaited<ReturnType<Queue["list"]>> = await dead.list({ after, limit: 1_000, ...wait });
     const ids = page.messages.filter(({ death }) => death?.queue === queue.name).map(({ id }) => id);
     if (ids.length > 0) count += (await dead.delete(ids, wait)).length;

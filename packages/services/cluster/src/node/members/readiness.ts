@@ -47,7 +47,7 @@ export class Readiness {
 
   /** Called once this node has caught up. Resolves with whether it had to wait. Throws `TimeoutError` and `StoppedError`. */
   async waitForVoters(deadline: Deadline, allVoters: boolean): Promise<boolean> {
-    for (let known: string | undefined; ; ) {
+    for (let known: string | undefined; ;) {
       const obstacle = await this.#obstacle(deadline, allVoters);
       this.#parts.demandOpen();
       if (obstacle === undefined) return known !== undefined;

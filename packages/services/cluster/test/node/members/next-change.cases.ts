@@ -16,7 +16,7 @@ const failed = (id, forMs) => alive(id, { isAlive: false, forMs });
 /** Makes changes until none is left. Returns the members and the changes. */
 function settle(group, nodes, preferred) {
   const changes = [];
-  for (let change = nextChange(group, nodes, settings, preferred); change; ) {
+  for (let change = nextChange(group, nodes, settings, preferred); change;) {
     changes.push(change);
     if (changes.length > 50) throw new Error(`never ends: ${JSON.stringify(changes.slice(-4))}`);
     group = applied(group, change);

@@ -39,7 +39,7 @@ export function clientRequests(
     isMember(from) ? request : { ...request, as: from };
   const poll = async (query: Question, { signal, timeoutMs }: Within): Promise<Answer> => {
     const deadline = clock.now() + Math.min(pollMs, timeoutMs);
-    for (let next = query; ; ) {
+    for (let next = query; ;) {
       const answer = await longPoll.poll(next, { signal, deadline });
       if (!isUnchanged(next, answer) || clock.now() >= deadline) return answer;
       next = continueAfter(next, answer);

@@ -26,7 +26,7 @@ function middleOf({ start, end }: Range): number {
 /** Returns the parts of a tree whose hashes prove the inclusion of an entry, from the leaf up (RFC 6962, 2.1.1). */
 export function inclusionPath(index: number, size: number): Range[] {
   const path: Range[] = [];
-  for (let within: Range = { start: 0, end: size }; within.end - within.start > 1; ) {
+  for (let within: Range = { start: 0, end: size }; within.end - within.start > 1;) {
     const [left, right] = halvesOf(within);
     const isLeft = index < right.start;
     path.push(isLeft ? right : left);
@@ -61,7 +61,7 @@ function halvesOf(range: Range): [Range, Range] {
 /** Returns the full subtrees of a part of a tree, from left to right. */
 export function subtreesOf({ start, end }: Range): Subtree[] {
   const subtrees: Subtree[] = [];
-  for (let from = start; from < end; ) {
+  for (let from = start; from < end;) {
     const level = log2(end - from);
     subtrees.push({ level, index: from / 2 ** level });
     from += 2 ** level;

@@ -22,7 +22,7 @@ export class OverlapCaller extends Caller {
   ): Promise<unknown> {
     const { host, types, stopped, options: settings } = this.#parts;
     const began = host.clock.now();
-    for (let options = given; ; ) {
+    for (let options = given; ;) {
       try {
         return await super.call(type, name, method, args, options, origin);
       } catch (error) {

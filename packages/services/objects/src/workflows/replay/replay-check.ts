@@ -39,7 +39,7 @@ export class ReplayCheck {
   /** Runs until the node stops, and never rejects. */
   async run(): Promise<void> {
     const { host, stopped } = this.#parts;
-    for (let [checked, pauseMs] = ["", delayMs]; !stopped.aborted; ) {
+    for (let [checked, pauseMs] = ["", delayMs]; !stopped.aborted;) {
       if (checked === this.#workers()) {
         await this.#changes.next([stopped]);
         continue;

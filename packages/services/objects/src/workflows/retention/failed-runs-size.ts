@@ -57,7 +57,7 @@ export class FailedRunsSize {
     const isTaken = !run.parent && idFreeAt(run, types.get(type)?.workflow?.keepMs) > host.clock.wall();
     let bytes = isTaken ? byteLength(record.state!) : sizeOf(keys.record, record.state!);
     for (const key of entriesOf(prefix, type, id, run)) bytes += sizeOf(key);
-    for (let from = `${keys.record}\0`; ; ) {
+    for (let from = `${keys.record}\0`; ;) {
       const { entries, rest } = await store.range({ from, to: keys.end }, { signal, limit: 200 });
       for (const { key, value } of entries) bytes += sizeOf(key, value);
       if (rest === null) return bytes;

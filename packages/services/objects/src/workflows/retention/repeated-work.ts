@@ -94,7 +94,7 @@ export async function* itemsOf(
   { inputItem }: RunState,
 ): AsyncGenerator<HistoryItem> {
   const keys = new ObjectKeys(prefix, type, id);
-  for (let from = keys.entry("i", inputItem + 1); ; ) {
+  for (let from = keys.entry("i", inputItem + 1); ;) {
     const { entries, rest } = await store.range({ prefix: `${keys.record}i`, from }, { limit: 50 });
     for (const { value } of entries) yield decode(value) as HistoryItem;
     if (rest === null) return;

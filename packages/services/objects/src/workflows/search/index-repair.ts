@@ -40,7 +40,7 @@ async function check({ store, options, stopped: signal }: Parts, type: string): 
   }
   // This also removes the entries above whose runs have changed in the meantime.
   const all = `${runsPrefix(prefix)}${type}/`;
-  for (let from: string | undefined = all; from !== undefined; ) {
+  for (let from: string | undefined = all; from !== undefined;) {
     const { entries, rest } = await store.range({ prefix: all, from }, { limit: pageSize, signal });
     const removeIfStale = async ({ key, revision }: (typeof entries)[number]): Promise<void> => {
       if (key === markKey(prefix, type)) return;

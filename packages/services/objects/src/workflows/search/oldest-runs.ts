@@ -43,7 +43,7 @@ async function* backwards(
   wait: Wait,
 ): AsyncGenerator<IndexedRun, undefined> {
   // Each place begins with a digit.
-  for (let to = ":"; ; ) {
+  for (let to = ":"; ;) {
     const places = await lastPage(stored, list, to, wait);
     if (places.length === 0) return;
     to = places[0]!;
@@ -54,7 +54,7 @@ async function* backwards(
 
 /** The last places before `to`. The search skips more time after each full page, and less after each empty one. */
 async function lastPage({ store }: Stored, list: string, to: string, wait: Wait): Promise<string[]> {
-  for (let [known, skipMs] = ["", 0]; ; ) {
+  for (let [known, skipMs] = ["", 0]; ;) {
     const from = skipMs === 0 ? known : placeOf(Math.max(0, startAt(known) - skipMs), "");
     const page =
       from >= known && from < to

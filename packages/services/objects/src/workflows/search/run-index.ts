@@ -118,7 +118,7 @@ export async function* scanRuns(
   wait: Wait,
 ): AsyncGenerator<ReadRun[]> {
   const all = typePrefix(prefix, type);
-  for (let from = all; ; ) {
+  for (let from = all; ;) {
     const { entries, rest } = await store.range({ prefix: all, from }, { ...wait, limit: 200 });
     yield entries.flatMap(
       ({ key, value }) => (key.endsWith("\0") && parse(keysOf(prefix, key).name, value)) || [],

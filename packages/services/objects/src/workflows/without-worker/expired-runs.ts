@@ -16,7 +16,7 @@ export async function deleteExpiredRuns(
   const { host, store, prefix, activations, stopped: signal } = standIn;
   const now = Math.floor(host.clock.wall());
   const stale = { signal, consistency: "stale" } as const;
-  for (let from: string | undefined = dueKey(prefix, type, 0); from !== undefined; ) {
+  for (let from: string | undefined = dueKey(prefix, type, 0); from !== undefined;) {
     const { entries, rest } = await store.range(
       { from, to: dueKey(prefix, type, now) },
       { ...stale, limit: pageSize },

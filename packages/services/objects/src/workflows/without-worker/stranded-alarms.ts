@@ -38,7 +38,7 @@ export class StrandedAlarms {
     if (!this.#registry.isListed) return;
     let [stranded, parked] = [0, 0];
     const expired: string[] = [];
-    for (let from = indexPrefix(prefix); ; ) {
+    for (let from = indexPrefix(prefix); ;) {
       const [first] = await this.#read(from, `${indexPrefix(prefix).slice(0, -1)}0`, 1);
       if (first === undefined) break;
       const { type } = first;

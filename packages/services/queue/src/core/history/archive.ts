@@ -230,12 +230,12 @@ export class Archive {
     if (this.#nextDue <= time) {
       this.#nextDue = never;
       for (const [queue, lane] of this.#lanes) {
-        for (; lane.dueAt <= time && left > 0 && (yield* this.#dropOutdated(queue, lane)); ) left--;
+        for (; lane.dueAt <= time && left > 0 && (yield* this.#dropOutdated(queue, lane));) left--;
         this.#nextDue = Math.min(this.#nextDue, lane.dueAt);
       }
     }
     // A few large blobs may have to replace many small ones, so these count by their work.
-    for (let work = 0; this.blobs.bytes > this.bytesMax && work < left * historyLimits.blockRecords; ) {
+    for (let work = 0; this.blobs.bytes > this.bytesMax && work < left * historyLimits.blockRecords;) {
       const number = this.blobs.all.minKey()!;
       const blob = this.blobs.all.get(number)!;
       const block = blob[0] === kinds.block ? new Block(blob) : undefined;

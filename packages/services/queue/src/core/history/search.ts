@@ -85,7 +85,7 @@ export function search(
   const end = since > 0 ? lastBefore(sources[0]!, id, since, putAtOf) : 0;
   const messages: FoundLife[] = [];
   const pageTo = (next?: number): FoundPage => ({ messages, next });
-  for (let [bytes, skipped] = [0, 0]; id > end; ) {
+  for (let [bytes, skipped] = [0, 0]; id > end;) {
     if (skipped >= skippedMax) return pageTo(id + 1);
     const first = sources[0]!(id);
     id = sources.reduce((lowest, source) => lowest && source(lowest), first);

@@ -17,7 +17,7 @@ export function mayMove({ death }: Message, to: string): boolean {
 export function moveMessage(state: State, first: Message, firstQueue: string): void {
   if (state.isVersion11 && first.death === null) return transfer(state, first, state.queues.get(firstQueue)!);
   if (first.death?.owner && first.death.queue === firstQueue) return askOwner(state, first);
-  for (let [message, queue] = [first, firstQueue]; ; ) {
+  for (let [message, queue] = [first, firstQueue]; ;) {
     const parent = message.death?.queue === queue ? parentOf(state, message) : undefined;
     state.add(message, {
       ...message,

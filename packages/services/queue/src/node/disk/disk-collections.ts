@@ -216,7 +216,7 @@ export class DiskCollections implements Collections {
   *tidy(): Steps {
     let done = 0;
     for (const collection of this.#shelf.unwritten)
-      for (let hasMore = true; hasMore; ) {
+      for (let hasMore = true; hasMore;) {
         const countMax = Math.min(collection.countWithin?.(stepBytes) ?? stepEntries, stepEntries);
         const count = collection.write(countMax);
         hasMore = count === countMax;
@@ -258,7 +258,7 @@ export class DiskCollections implements Collections {
   *verify(): Iterable<number> {
     const { ranges } = this.#shelf;
     let bytes = 0;
-    for (let from: Bytes | null = ""; from !== null; ) {
+    for (let from: Bytes | null = ""; from !== null;) {
       const { keys, numbers, next } = ranges.index.page(from, true);
       const prefix = ranges.get(this.#messages.name)?.prefix;
       const blobsPrefix = ranges.get(this.#blobs.name)?.prefix;

@@ -83,7 +83,7 @@ export class DiskMachine extends QueuesMachine implements OnDiskStateMachine<Com
     this.#begun ??= { steps: this.#stepsWithRoom(this.#files.applying(), command, at) };
     const begun = this.#begun;
     const { disk } = this.#files;
-    for (const end = disk.workTime() + ms; ; ) {
+    for (const end = disk.workTime() + ms; ;) {
       const step = begun.steps.next();
       if (step.done) begun.result = step.value;
       if (step.done || disk.workTime() >= end) return step.done === true;

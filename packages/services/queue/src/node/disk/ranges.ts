@@ -98,7 +98,7 @@ function sizeOf(ranges: ReadonlyMap<string, Range>): number {
 
 /** The keys with this prefix, each with its number. */
 export function* entriesIn(index: KeyIndex, prefix: Bytes, from: Bytes = prefix): Iterable<[Bytes, number]> {
-  for (let at: Bytes | null = from; at?.startsWith(prefix); ) {
+  for (let at: Bytes | null = from; at?.startsWith(prefix);) {
     const { keys, numbers, next } = index.page(at);
     for (let i = 0; i < keys.length; i++) {
       if (!keys[i]!.startsWith(prefix)) return;

@@ -123,7 +123,7 @@ export class Clusters implements Disposable {
   /** The next cluster on the route to `cluster`. Messages to some clusters are forwarded by other clusters. */
   #next(cluster: string): OtherCluster {
     const seen = new Set<string>();
-    for (let name = cluster; !seen.has(name); ) {
+    for (let name = cluster; !seen.has(name);) {
       seen.add(name);
       const next = this.#clusters[name]!;
       if (typeof next !== "string") return next;

@@ -144,7 +144,7 @@ export class HistoryReader implements History {
     const { clock } = this.#parts.inbox;
     const deadline = clock.now() + (read.timeoutMs ?? this.#parts.timeoutMs);
     const all: FoundLife[] = [];
-    for (let [{ below }, bytes] = [query, 0]; ; ) {
+    for (let [{ below }, bytes] = [query, 0]; ;) {
       const part = await this.#ask({ ...query, below, limit: query.limit - all.length }, read);
       const { messages, next } = part;
       all.push(...messages.filter((found) => this.#isKept(found)));

@@ -357,7 +357,7 @@ export class Keyspace {
   /** The revision for a first, smaller step if compacting up to `revision` would take too long in one command. */
   firstStepTo(revision: number): number | undefined {
     let count = 0;
-    for (let done = this.sizeAfter(this.#counts.compacted); done && done.revision < revision; ) {
+    for (let done = this.sizeAfter(this.#counts.compacted); done && done.revision < revision;) {
       count += done.size;
       if (count >= forgottenAtOnce) return done.revision;
       done = this.sizeAfter(done.revision);

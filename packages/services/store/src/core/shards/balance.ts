@@ -65,7 +65,7 @@ function strayOf(state: State, ranges: readonly Range[], from: number, pieceByte
 
 /** The first part of a range that fits into one migration. Skips keys that are too large to migrate. */
 function beginningOf(state: State, held: KeyRange, pieceBytes: number): KeyRange | undefined {
-  for (let from: Bytes | null = held.from; from !== null && contains(held, from); ) {
+  for (let from: Bytes | null = held.from; from !== null && contains(held, from);) {
     const { to, count } = partOf(state, { from, to: held.to }, piecesPerMigration, pieceBytes);
     if (count > 0) return { from, to };
     from = to && oneKey(to).to;

@@ -28,7 +28,7 @@ export class OwnedRanges {
 
   /** Whether the shard owned the whole range at a revision, by default the latest. */
   has({ from, to }: KeyRange, revision?: number): boolean {
-    for (let key: Bytes | null = from; ; ) {
+    for (let key: Bytes | null = from; ;) {
       const held = this.find(key, revision);
       if (!held) return false;
       if (held.to === null || (to !== null && held.to >= to)) return true;
@@ -105,7 +105,7 @@ export function partsOf(
   revision?: number,
 ): { readonly parts: readonly Part[]; readonly isWhole: boolean } {
   const parts: Part[] = [];
-  for (let from: Bytes = keys.from; ; ) {
+  for (let from: Bytes = keys.from; ;) {
     const shard = shards.findIndex((one) => one.find(from, revision) !== undefined);
     if (shard < 0) return { parts, isWhole: false };
     const held = shards[shard]!.find(from, revision)!;

@@ -74,7 +74,7 @@ export function decodeBlock(newest: number, record: Buffer): StoredRevision[] {
     return [{ revision: newest, before, first, last, isQuiet, summaries: undefined }];
   }
   const block: StoredRevision[] = [];
-  for (let at = blockHeadBytes; at < record.length; ) {
+  for (let at = blockHeadBytes; at < record.length;) {
     const revision = view.getFloat64(at, true);
     const last = first + view.getUint32(at + 8, true) - 1;
     const bits = view.getUint8(at + 12);

@@ -33,7 +33,7 @@ export function readVersions(
   };
   const pieces = function* (): Iterable<Piece> {
     try {
-      for (let revision = root.oldest - 1; root.length > 0 && revision < root.newest; ) {
+      for (let revision = root.oldest - 1; root.length > 0 && revision < root.newest;) {
         const { first, last, isQuiet, ...row } = blocks.after(revision);
         ({ revision } = row);
         let changes: Version[] = [];

@@ -172,7 +172,7 @@ export class DiskVersionStore implements VersionStore {
     { from: start, to }: KeyRange,
     revision: number,
   ): Iterable<IndexPage & { readonly at: number }> {
-    for (let from: Bytes | null = start; from !== null; ) {
+    for (let from: Bytes | null = start; from !== null;) {
       this.#file.demandUsable();
       const page: IndexPage & { at: number } = { ...this.#index.pageIn(from, to, revision), at: 0 };
       for (const { keys, tags } = page; page.at < keys.length; page.at++) {
@@ -313,7 +313,7 @@ export class DiskVersionStore implements VersionStore {
     if (first > row.last) return { revision, changes: [], isQuiet };
     if (this.#shared?.first === first) return this.#shared.piece;
     const changes: Version[] = [];
-    for (let work = 0; work < pieceWork && first + changes.length <= row.last; ) {
+    for (let work = 0; work < pieceWork && first + changes.length <= row.last;) {
       // A watch reads the previous versions after it has advanced, and then it could not repeat the step after a repair.
       const change = detached(this.#versionInOrder(first + changes.length, this.#rows));
       changes.push(change);
@@ -334,7 +334,7 @@ export class DiskVersionStore implements VersionStore {
   }
 
   *latest(): ReturnType<VersionStore["latest"]> {
-    for (let revision = this.#newest; revision >= (this.oldest ?? Number.POSITIVE_INFINITY); ) {
+    for (let revision = this.#newest; revision >= (this.oldest ?? Number.POSITIVE_INFINITY);) {
       const row = this.#blocks.get(revision);
       yield { changes: this.#changesOf(row), isQuiet: row.isQuiet };
       revision = row.before;
@@ -362,7 +362,7 @@ export class DiskVersionStore implements VersionStore {
 
   *#verifyKeys(): Iterable<number> {
     let bytes = 0;
-    for (let from: Bytes | null = ""; from !== null; ) {
+    for (let from: Bytes | null = ""; from !== null;) {
       const { keys, numbers, next } = this.#index.page(from, true);
       let count = 0;
       while (count < keys.length && bytes < stepBytes) bytes += this.#rows.check(numbers[count++]!);
@@ -389,7 +389,7 @@ export class DiskVersionStore implements VersionStore {
   }
 
   *#indexedNumbers(): Iterable<readonly number[]> {
-    for (let from: Bytes | null = ""; from !== null; ) {
+    for (let from: Bytes | null = ""; from !== null;) {
       const { numbers, next } = this.#index.page(from, true);
       yield numbers;
       from = next;
@@ -403,7 +403,7 @@ export class DiskVersionStore implements VersionStore {
     const rows = new VersionRows(this.#file, this.#salt, this.#rows);
     const blocks = new RevisionBlocks(this.#file, this.#salt, this.#blocks);
     let bytes = 0;
-    for (let after = 0; after < end && this.#oldest !== undefined; ) {
+    for (let after = 0; after < end && this.#oldest !== undefined;) {
       const { revision, first, last } = blocks.after(Math.max(after, this.#oldest.before));
       after = revision;
       for (let number = first; number <= last && revision >= (this.oldest ?? Infinity); number++) {

@@ -56,7 +56,7 @@ class PieceCopier {
     if (!migration) return undefined;
     const { keys, to, until, pieceBytes } = migration;
     if (this.#next?.until !== until) this.#next = { until, start: keys.from };
-    for (const next = this.#next; next.start !== null; ) {
+    for (const next = this.#next; next.start !== null;) {
       const { entries, end } = pieceOf(state.keyspace.in({ from: next.start, to: keys.to }), pieceBytes);
       const piece = { from: next.start, to: end ?? keys.to };
       const { refused } = await this.#write(to, { type: "take", keys: piece, from, until, entries });

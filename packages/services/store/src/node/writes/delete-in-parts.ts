@@ -34,7 +34,7 @@ export async function deleteInParts(base: Base, clock: Clock, range: KeyRange, w
     }
   };
   try {
-    for (let keys = range; ; ) {
+    for (let keys = range; ;) {
       const listing = only({ type: "get", keys, limit: keysMax, bytesMax });
       const { entries, more } = done(await base.read({ revision: 0, ...listing }, left())).answers[0] as Page;
       if (entries.length > 0) await remove(entries.map(({ key }) => key));

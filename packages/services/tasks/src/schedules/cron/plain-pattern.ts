@@ -74,7 +74,7 @@ function numberOf(text: string | undefined, { min, names }: Field): number | und
 export function nextPlain(pattern: PlainPattern, time: number): number {
   const { days, months, weekdays, isEither } = pattern;
   const from = Math.floor(time / 1_000) * 1_000 + 1_000;
-  for (const date = new Date(Math.floor(from / dayMs) * dayMs); ; ) {
+  for (const date = new Date(Math.floor(from / dayMs) * dayMs); ;) {
     const [midnight, month] = [date.getTime(), date.getUTCMonth()];
     if (!months[month + 1]) {
       date.setUTCMonth(month + 1, 1);

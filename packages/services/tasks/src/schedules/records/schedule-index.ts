@@ -50,7 +50,7 @@ export class ScheduleIndex<Stored extends Key> {
 
   /** Yields schedules by name and id. `after` is empty, or a result of `cursorOf`. */
   *list(only: string | undefined, after: string, mayRead: (name: string) => boolean): Iterable<Stored> {
-    for (let key = after === "" ? keyOf(only ?? "") : parseCursor(after); ; ) {
+    for (let key = after === "" ? keyOf(only ?? "") : parseCursor(after); ;) {
       const next = this.#listed.nextHigherKey(key) as Stored | undefined;
       const name = next?.body.declaration.name;
       if (name === undefined || name !== (only ?? name)) return;

@@ -65,7 +65,7 @@ export class CatchUp {
     const behind = this.#behind.get(to)!;
     const { log, height } = this.#chain;
     const decisions: Decision[] = [];
-    for (let room = messageBytes; behind.height < height && room > 0; ) {
+    for (let room = messageBytes; behind.height < height && room > 0;) {
       const { first, last } = this.#chain.placeOf(behind.height);
       if (last > this.#outbox.stable) break;
       const from = first + behind.entries.length;

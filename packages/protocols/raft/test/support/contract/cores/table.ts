@@ -36,7 +36,7 @@ export class Table<Body extends MessageBody> extends Cores<Body> {
 
   /** Lets time pass. Messages that `arrives` accepts are delivered at once; others are lost. */
   pass(ms: number, arrives: (envelope: Envelope<Body>) => boolean = () => true): void {
-    for (const end = this.now + ms; this.now < end; ) {
+    for (const end = this.now + ms; this.now < end;) {
       this.now += 50;
       for (const id of this.members.keys()) {
         this.get(id).core.advance(this.now);

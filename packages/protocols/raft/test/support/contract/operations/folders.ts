@@ -135,7 +135,7 @@ export async function adoptAll(site: Site, random: Random): Promise<void> {
     return;
   site.stage.count("adopt");
   let adopted = world.ids.filter((id) => groups.every((group) => !group.folder(id).hasStopped));
-  for (let count = -1; count !== adopted.length; ) {
+  for (let count = -1; count !== adopted.length;) {
     count = adopted.length;
     for (const group of groups) adopted = adoptable(group, adopted);
   }

@@ -27,7 +27,7 @@ export function rowsMachine(rowBytes: number): StateMachine<number, Written, nul
       let at = 0;
       for await (const chunk of chunks) {
         // A row may span two chunks. Its first four bytes hold its number.
-        for (let i = 0; i < chunk.length; ) {
+        for (let i = 0; i < chunk.length;) {
           const offset = (at + i) % rowBytes;
           if (offset === 0) restored.push(0);
           if (offset < 4) restored.push(restored.pop()! * 256 + chunk[i]!);
