@@ -1,6 +1,6 @@
 // A failed row blocks the later rows of its key. It has its negated id in `held_until`, and a claim gives the same mark to the
 // rows that it meets behind it. Later claims skip marked rows without reading them.
-import type { Database } from "./table.ts";
+import type { Database } from "./database.ts";
 
 /** How many rows one statement frees. */
 const freedMax = 5_000;

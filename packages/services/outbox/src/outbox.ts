@@ -6,6 +6,7 @@ import {
   type StandardSchema,
   type TraceContext,
 } from "@coterie/service-blocks/internal";
+import type { Database, Statement } from "./database.ts";
 import type { Services } from "./destination.ts";
 import {
   checkId,
@@ -17,12 +18,10 @@ import {
 } from "./options.ts";
 import { type Relay, TableRelay } from "./relay.ts";
 import {
-  type Database,
   type FailedRow,
   type Layout,
   type OutboxCounts,
   type RowContext,
-  type Statement,
   Table,
   tagsColumn,
   traceColumn,

@@ -1,10 +1,11 @@
 import { OptionError } from "@coterie/host";
 import { chooseOptions } from "@coterie/node-kit";
 import { isAdapter, type TransactionAdapter } from "./adapters.ts";
+import type { Database, Dialect, Rows, Statement } from "./database.ts";
 import { addBlockedIndex } from "./legacy/failed-rows.ts";
 import { type OutboxOptions, outboxTable } from "./options.ts";
 import { type Outbox, type OutboxWrites, openOutbox, queryMs } from "./outbox.ts";
-import { type Database, type Dialect, Layout, type Rows, type Statement } from "./table.ts";
+import { Layout } from "./table.ts";
 
 /** A client of `pg` on which the application has begun a transaction. */
 export interface PostgresClient {

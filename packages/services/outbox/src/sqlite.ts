@@ -1,10 +1,11 @@
 import { OptionError, sleep, systemClock } from "@coterie/host";
 import { chooseOptions, isSqliteLocked, retryWhileSqliteIsLocked } from "@coterie/node-kit";
 import { isAdapter, type TransactionAdapter } from "./adapters.ts";
+import type { Database, Dialect, Rows } from "./database.ts";
 import { addBlockedIndex } from "./legacy/failed-rows.ts";
 import { type OutboxOptions, outboxTable } from "./options.ts";
 import { type Outbox, type OutboxWrites, openOutbox, queryMs, type Write } from "./outbox.ts";
-import { type Database, type Dialect, Layout, type Rows } from "./table.ts";
+import { Layout } from "./table.ts";
 
 /** A `DatabaseSync` of `node:sqlite`, or a `Database` of `better-sqlite3`. */
 export interface SqliteDatabase {

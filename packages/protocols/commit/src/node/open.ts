@@ -9,12 +9,12 @@ import { Message } from "../gen/commit.ts";
 import { type CoordinatorOptions, chooseCoordinatorOptions } from "../options.ts";
 import { warnIfRestored } from "../participants/replicated/restored-warning.ts";
 import { takeoversOf } from "../participants/takeover/takeover.ts";
-import { AcceptorLists } from "./acceptor-lists.ts";
 import type { Coordinator } from "./coordinator.ts";
 import { CoordinatorLog } from "./coordinator-log.ts";
 import { CoordinatorNode } from "./coordinator-node.ts";
 import { DecisionGap } from "./decision-gap.ts";
 import { warnOfRemoved } from "./doubt-reports.ts";
+import { OtherAcceptors } from "./other-acceptors.ts";
 import { Partners } from "./partners.ts";
 import { subordinateName } from "./subordinate.ts";
 
@@ -73,7 +73,7 @@ export async function createCoordinator(
   const names = [...participants.map(({ name }) => name), subordinateName];
   warnOfRemoved(host, names, [...log.commits.values()]);
   const partners = new Partners(host);
-  const lists = new AcceptorLists(host, acceptors);
+  const lists = new OtherAcceptors(host, acceptors);
   const { identity } = log;
   const { clock } = host;
   const opened = clock.now();

@@ -1,6 +1,6 @@
 // The table of 1.x. It has no index of blocked keys, and a failed row has 0 in `held_until`, and so does not block its key.
 import { emitWarning } from "@coterie/node-kit";
-import type { Database, Layout } from "../table.ts";
+import type { Database } from "../database.ts";
 
 /** Marks the failed rows in a range of ids. Writes only if there are any. Returns false if the database is busy. */
 export async function markFailedRows(
@@ -18,7 +18,7 @@ export async function markFailedRows(
 
 /** Runs `create`. The outbox also works without the index, so a user who may not create it only gets a warning. */
 export async function addBlockedIndex(
-  layout: Layout,
+  layout: { readonly createBlockedIndex: string },
   create: (sql: string) => Promise<unknown>,
 ): Promise<void> {
   await create(layout.createBlockedIndex).catch(({ message }: Error) =>

@@ -5,7 +5,7 @@ import type { Message } from "../gen/commit.ts";
 const repeatMs = 600_000;
 
 /** Says why the core ignores the messages of a node that has other acceptors. */
-export class AcceptorLists {
+export class OtherAcceptors {
   readonly #host: Host;
   readonly #own: readonly NodeId[];
   #warnedAt = Number.NEGATIVE_INFINITY;
