@@ -1,8 +1,12 @@
 import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
 
 const type = "Coterie";
-/** The descriptions of the symbols under which Node keeps the stores in a resource: up to Node 22, and from Node 24 on. */
-const storeKeys: readonly (string | undefined)[] = ["kResourceStore", "context_frame"];
+/** The descriptions of the symbols under which Node keeps the stores in a resource. The last two are for `--no-async-context-frame`. */
+const storeKeys: readonly (string | undefined)[] = [
+  "context_frame",
+  "kResourceStore",
+  "kAsyncLocalStorageContext",
+];
 
 /**
  * Node has no public way to leave all contexts, and an application may import this module within a request. So the stores that
@@ -17,7 +21,7 @@ function emptyResource(): AsyncResource {
 
 const empty: AsyncResource = emptyResource();
 
-/** In Node 22, `enterWith` changes the current resource. Each call then needs its own. */
+/** With `--no-async-context-frame`, `enterWith` changes the current resource. Each call then needs its own. */
 const needsOwnResource: boolean = "kResourceStore" in new AsyncLocalStorage();
 
 function inOwnResource<Result>(act: () => Result): Result {

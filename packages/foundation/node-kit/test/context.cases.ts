@@ -1,4 +1,6 @@
 import { AsyncLocalStorage } from "node:async_hooks";
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
 import test from "ava";
 import { drive, Events, systemClock, withoutContext } from "../src/index.ts";
 
@@ -30,4 +32,12 @@ test("work that serves several callers does not see the context of the caller th
   });
   const names = ["promise", "listener", "wake", "effect", "stop"];
   t.deepEqual(seen, { ...Object.fromEntries(names.map((name) => [name, "none"])), caller: "caller" });
+});
+
+test("the context of the import is not kept, also under --no-async-context-frame", async (t) => {
+  const code = `const storage = new (require("node:async_hooks").AsyncLocalStorage)();
+    const load = () => require(${JSON.stringify(`${import.meta.dirname}/../src/context.ts`)});
+    storage.run("request", load).withoutContext(() => storage.getStore())`;
+  const { stdout } = await promisify(execFile)(process.execPath, ["--no-async-context-frame", "-p", code]);
+  t.is(stdout.trim(), "undefined");
 });
