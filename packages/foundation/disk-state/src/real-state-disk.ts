@@ -158,7 +158,7 @@ async function sizesBelow(
 async function volumeOf(folder: string): Promise<{ freeBytes: number; totalBytes?: number }> {
   const found = await new FileSystem(folder).call("statfs", folder).catch(ifMissing(undefined));
   if (!found) return dirname(folder) === folder ? { freeBytes: 0 } : volumeOf(dirname(folder));
-  // `bsize` is the best size for a transfer, which may be many blocks. Older versions of Node.js report nothing else.
+  // `bsize` is the best size for a transfer, which may be many blocks. Node.js 26.0 reports nothing else.
   const blockBytes = found.frsize || found.bsize;
   return { freeBytes: found.bavail * blockBytes, totalBytes: found.blocks * blockBytes };
 }

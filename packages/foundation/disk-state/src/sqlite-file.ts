@@ -224,7 +224,6 @@ export class SqliteFile {
     }
   }
 
-  /** Returns all rows at once. Before Node.js 22.16, an iterator would not keep its statement alive. */
   all(sql: string, ...values: Value[]): Row[] {
     try {
       return this.#statement(sql).all(...values);

@@ -1,7 +1,7 @@
 /**
  * The parts of a node, in the order in which they were opened. The stack closes them in reverse order, both when the node stops
- * and when its start fails. Unlike `AsyncDisposableStack`, it exists in Node.js 22, and lets no other code run between parts that
- * close synchronously.
+ * and when its start fails. Unlike `AsyncDisposableStack`, it lets no other code run between parts that close
+ * synchronously.
  */
 export class PartStack implements AsyncDisposable {
   readonly #closers: (() => unknown)[] = [];

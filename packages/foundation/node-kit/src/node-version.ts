@@ -9,10 +9,7 @@ export function checkNode(
 ): void {
   const { node, bun, deno } = versions;
   if (!node || bun || deno) return;
-  const [major = 0, minor = 0] = node.split(".").map(Number);
-  if (major < 22 || (major === 22 && minor < 15)) throw new UnsupportedNodeError(node, "22.15");
-  // These releases are older than 22.15.
-  if (major === 23 && minor < 11) throw new UnsupportedNodeError(node, "24");
+  if (Number.parseInt(node, 10) < 26) throw new UnsupportedNodeError(node, "26");
 }
 
 // A Node.js without this function would fail while it loads the services, before any of them can check.

@@ -9,6 +9,10 @@ import { Layout } from "./table.ts";
 
 /** A `DatabaseSync` of `node:sqlite`, or a `Database` of `better-sqlite3`. */
 export interface SqliteDatabase {
+  /** Of `node:sqlite`. */
+  readonly isTransaction?: boolean;
+  /** Of `better-sqlite3`. */
+  readonly inTransaction?: boolean;
   exec(sql: string): unknown;
   prepare(sql: string): { all(...values: never[]): unknown[]; run(...values: never[]): unknown };
 }
@@ -32,9 +36,12 @@ const dialect: Dialect = {
 /** How long one write of a relay waits for the lock. The relay then checks whether it was closed, and tries again. */
 const writeMsMax = 100;
 
-function checkDatabase(database: SqliteDatabase, advice = ""): void {
-  if (typeof database?.prepare !== "function" || typeof database.exec !== "function")
-    throw new OptionError(`The first argument must be a database of node:sqlite or better-sqlite3.${advice}`);
+function refuseDatabase(advice = ""): never {
+  throw new OptionError(`The first argument must be a database of node:sqlite or better-sqlite3.${advice}`);
+}
+
+function checkDatabase(database: SqliteDatabase, advice?: string): void {
+  if (typeof database?.prepare !== "function" || typeof database.exec !== "function") refuseDatabase(advice);
 }
 
 /** Whether another connection has the lock, or the application has an open transaction on this connection. */
@@ -45,19 +52,7 @@ function isBusy(error: unknown): boolean {
 }
 
 function isInTransaction(database: SqliteDatabase): boolean {
-  const { isTransaction, inTransaction } = database as { isTransaction?: boolean; inTransaction?: boolean };
-  return isTransaction ?? inTransaction ?? refusesSetting(database);
-}
-
-/** Node.js 22.15 has no `isTransaction`. SQLite refuses this setting within a transaction, even if the value stays the same. */
-function refusesSetting(database: SqliteDatabase): boolean {
-  try {
-    const [level] = Object.values(database.prepare("PRAGMA synchronous").all()[0] as object);
-    database.exec(`PRAGMA synchronous = ${level}`);
-    return false;
-  } catch (error) {
-    return /inside a transaction/.test((error as Error).message);
-  }
+  return (database.isTransaction ?? database.inTransaction) === true;
 }
 
 /** Waits for the locks of other connections. Does not join a transaction that the application begins during the wait. */
@@ -138,6 +133,8 @@ export async function openSqliteOutbox(
   if (table.includes("."))
     throw new OptionError(`In SQLite, table must be a name without a dot, not ${table}.`);
   checkDatabase(connection);
+  // A wrapper that hides the application's transactions would let the relay read in them.
+  if (!("isTransaction" in connection || "inTransaction" in connection)) refuseDatabase();
   const layout = new Layout(table, dialect);
   const database: Database = {
     query: ([sql, values], timeoutMs) =>

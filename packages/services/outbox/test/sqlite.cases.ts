@@ -158,17 +158,15 @@ test.serial("SQLite: a backlog is scanned in steps, and holds back no other queu
   t.deepEqual(await arrived(), [1]);
 });
 
-test.serial("SQLite: a relay reports a transaction that stays open", (t) =>
-  checkOpenTransaction(t, (own) => own),
-);
+test.serial("SQLite: a wrapper that does not show whether a transaction is open is refused", async (t) => {
+  const { own } = shared(t, "WAL");
+  const wrapper = { exec: (sql) => own.exec(sql), prepare: (sql) => own.prepare(sql) };
+  await t.throwsAsync(openSqliteOutbox(wrapper), { name: "OptionError" });
+});
 
-test.serial("SQLite: a relay notices a transaction without isTransaction, as on Node.js 22.15", (t) =>
-  checkOpenTransaction(t, (own) => ({ exec: (sql) => own.exec(sql), prepare: (sql) => own.prepare(sql) })),
-);
-
-async function checkOpenTransaction(t, connectionOf) {
+test.serial("SQLite: a relay reports a transaction that stays open", async (t) => {
   const file = shared(t, "WAL");
-  const outbox = await openSqliteOutbox(connectionOf(file.own));
+  const outbox = await openSqliteOutbox(file.own);
   const errors = [];
   let now = 0;
   const wake = (at, act) => {
@@ -191,7 +189,7 @@ async function checkOpenTransaction(t, connectionOf) {
   // The relay has not read in the transaction, so the transaction can still write after another connection.
   file.other.exec("CREATE TABLE orders (id)");
   t.notThrows(() => outbox.add(file.own, "mail", 1));
-}
+});
 
 test.serial(
   "SQLite: a call that waits for a lock does not join a transaction that begins in the meantime",

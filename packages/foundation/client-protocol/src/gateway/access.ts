@@ -31,7 +31,7 @@ export class Access {
   constructor(name: string, scopes: readonly Scope[] | "all", ended?: AbortSignal, terms?: TokenTerms) {
     this.name = name;
     this.ended = ended;
-    // Each connection listens, and Node.js 22 would warn of a leak.
+    // Each connection listens, and Bun would warn of a leak.
     if (ended) setMaxListeners(0, ended);
     this.#scopes = scopes;
     this.terms = terms;

@@ -1,5 +1,5 @@
 // A server that does not want an upgrade answers the request as usual (RFC 9110, section 7.8). But once a server has a listener
-// for `upgrade`, Node.js passes every offer to it. Only the server's owner can change that, and only from Node.js 22.21 and 24.9.
+// for `upgrade`, Node.js passes every offer to it. Only the server's owner can change that.
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
@@ -67,7 +67,7 @@ function parseAgain(server: Server, request: IncomingMessage, head: Buffer): voi
   else server.emit(event, socket);
 }
 
-/** From version 26, Node.js has begun to parse the body, so the request cannot be parsed again. It is its connection's last. */
+/** Node.js has begun to parse the request's body, so the request cannot be parsed again. It is its connection's last. */
 function serveParsed(server: Server, request: IncomingMessage, stream: Duplex): void {
   const { socket, headers } = request;
   const response = new (process.getBuiltinModule("node:http").ServerResponse)(request);

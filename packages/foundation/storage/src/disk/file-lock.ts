@@ -14,7 +14,8 @@ export interface FileLock extends Disposable {
 
 /** Returns the error if the file cannot be locked. `lost` is called if another process gets the lock before its release. */
 export function lockFile(path: string, lost: () => void): FileLock | "held by another" | Error {
-  const sqlite = loadSqlite();
+  // A flag can turn it off.
+  const sqlite = process.getBuiltinModule("node:sqlite");
   if (sqlite === undefined) return new Error("this runtime lacks node:sqlite, which locks the file");
   let database: DatabaseSync | undefined;
   try {
@@ -26,18 +27,6 @@ export function lockFile(path: string, lost: () => void): FileLock | "held by an
   } catch (error) {
     database?.close();
     return isBusy(error) ? "held by another" : (error as Error);
-  }
-}
-
-/** Returns `undefined` if the runtime has no SQLite, or a flag has turned it off. */
-function loadSqlite(): typeof import("node:sqlite") | undefined {
-  // Node 22 would warn that the module is experimental, and users of this package could do nothing about it.
-  const { emitWarning } = process;
-  process.emitWarning = () => {};
-  try {
-    return process.getBuiltinModule?.("node:sqlite");
-  } finally {
-    process.emitWarning = emitWarning;
   }
 }
 

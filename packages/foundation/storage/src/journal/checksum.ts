@@ -3,8 +3,7 @@ import { checksumByTables } from "./checksum-tables.ts";
 
 /** The CRC-32 of bytes or of a text in UTF-8. `seed` is the checksum of the data before them. Also works in browsers. */
 export function crc32(data: Uint8Array | string, seed = 0): number {
-  // Node.js 22.15 returns 0 for an empty array without memory, such as an empty blob of SQLite.
-  return data.length === 0 ? seed : native(data, seed);
+  return native(data, seed);
 }
 
 /** Longer inputs use native code, which is faster per byte but slower to call. */

@@ -1,4 +1,4 @@
-// Starts a node and demo.py, which use each pattern in both directions. Run with Node.js 24: node node.ts
+// Starts a node and demo.py, which use each pattern in both directions. Run: node node.ts
 // COTERIE_SECRET encrypts the connections, and PYTHON names an interpreter that has pyzmq.
 import { execFile } from "node:child_process";
 import { join } from "node:path";

@@ -4,8 +4,10 @@ import { getOrCreate } from "../../core/maps.ts";
 // biome-ignore lint/suspicious/noExplicitAny: a statement decides the types of its values and rows, as in Node's own types.
 type Untyped = any;
 
-/** The methods of `node:sqlite`'s `DatabaseSync` that are used. */
+/** The members of `node:sqlite`'s `DatabaseSync` that are used. */
 export interface SqliteDatabase {
+  readonly isOpen: boolean;
+  readonly isTransaction: boolean;
   exec(sql: string): void;
   prepare(sql: string): SqliteStatement;
   createSession(options?: { db?: string; table?: string }): { changeset(): Uint8Array; close(): void };
@@ -15,7 +17,7 @@ export interface SqliteDatabase {
     options: { varargs: boolean; useBigIntArguments: boolean },
     call: (...values: Untyped[]) => null,
   ): void;
-  enableDefensive?(isOn: boolean): void;
+  enableDefensive(isOn: boolean): void;
 }
 
 export interface SqliteStatement {
@@ -24,7 +26,7 @@ export interface SqliteStatement {
   all(...values: Untyped[]): Untyped[];
   run(...values: Untyped[]): { readonly changes: number | bigint };
   setReadBigInts(isOn: boolean): void;
-  setReturnArrays?(isOn: boolean): void;
+  setReturnArrays(isOn: boolean): void;
 }
 
 /** Quotes an identifier for SQL. */
@@ -42,11 +44,6 @@ export function folded(name: string): string {
   return name.replace(/[A-Z]+/g, (letters) => letters.toLowerCase());
 }
 
-/** Node.js 22 binds NULL for an empty array that has no memory. */
-export function bindable<Value>(value: Value): Value | Uint8Array {
-  return ArrayBuffer.isView(value) && value.byteLength === 0 ? new Uint8Array(1).subarray(1) : value;
-}
-
 /** Returns whether the error is SQLITE_READONLY or SQLITE_AUTH. */
 export function isForbidden(error: unknown): boolean {
   const { errcode = 0 } = error as { errcode?: number };
@@ -55,11 +52,6 @@ export function isForbidden(error: unknown): boolean {
 
 export function isClosed(error: unknown): boolean {
   return (error as { code?: unknown }).code === "ERR_INVALID_STATE";
-}
-
-/** A row of `Connection.prepare`. Node.js 22.15 only returns objects, which are several times slower. */
-export function valuesOf(row: object): Untyped[] {
-  return Array.isArray(row) ? row : Object.values(row);
 }
 
 /** Runs the participant's own statements. Their results do not depend on the options of the database. */
@@ -89,7 +81,7 @@ export class Connection {
 
   #all(text: string, values: readonly unknown[]): Untyped[][] {
     const statement = getOrCreate(this.#statements, text, () => this.prepare(text, false));
-    return statement.all(...values).map(valuesOf);
+    return statement.all(...values);
   }
 
   /** Like `rows`, for the first column of the first row. */
@@ -100,7 +92,7 @@ export class Connection {
   prepare(text: string, hasBigInts = true): SqliteStatement {
     const statement = this.database.prepare(text);
     statement.setReadBigInts(hasBigInts);
-    statement.setReturnArrays?.(true);
+    statement.setReturnArrays(true);
     return statement;
   }
 
@@ -131,14 +123,8 @@ export class Connection {
     } catch {}
   }
 
-  /** Tries to begin a nested transaction, which SQLite rejects. Older versions of Node have no property for this check. */
+  /** Also true for a closed database, because the outcome of its last transaction is unknown. */
   isInTransaction(): boolean {
-    try {
-      this.exec("BEGIN");
-    } catch {
-      return true;
-    }
-    this.rollBack();
-    return false;
+    return !this.database.isOpen || this.database.isTransaction;
   }
 }

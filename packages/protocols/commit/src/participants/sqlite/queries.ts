@@ -1,7 +1,7 @@
 // Runs a user's query, unless SQLite would silently do something else than the query says.
 import { OptionError } from "@coterie/host";
 import { isBlank } from "../query.ts";
-import { bindable, type Connection } from "./connection.ts";
+import type { Connection } from "./connection.ts";
 
 const token =
   /--.*|\/\*[\s\S]*?(?:\*\/|$)|'[^']*'|"[^"]*"|`[^`]*`|\[[^\]]*\]|\?\d*|[:@#]?[\w$\x80-\uffff]+|[^\s;]/g;
@@ -83,5 +83,5 @@ function exact(value: unknown): unknown {
     throw new OptionError(
       "SQLite cannot store dates, objects, NaN or half of a surrogate pair. Convert the value to a string, a number, a bigint or bytes.",
     );
-  return bindable(value);
+  return value;
 }

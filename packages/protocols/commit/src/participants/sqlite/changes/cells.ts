@@ -1,5 +1,4 @@
-// Carries stored values through JavaScript unchanged. A string could not hold invalid text, and older Nodes cut it at a NUL.
-import { bindable } from "../connection.ts";
+// Carries stored values through JavaScript unchanged. A string could not hold invalid text.
 
 /** An integer, a real number, a blob, NULL, or the bytes of a text in hexadecimal. */
 export type Cell = bigint | number | Uint8Array | null | string;
@@ -13,7 +12,7 @@ export function cellOf(expression: string): string {
 export const cellValue: string = "coalesce(?, CAST(unhex(?) AS TEXT))";
 
 export function bind(cell: Cell): Cell[] {
-  return typeof cell === "string" ? [null, cell] : [bindable(cell), null];
+  return typeof cell === "string" ? [null, cell] : [cell, null];
 }
 
 export function isSame(one: Cell | undefined, other: Cell | undefined): boolean {

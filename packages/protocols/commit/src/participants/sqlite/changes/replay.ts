@@ -1,6 +1,6 @@
 // Writes recorded changes. They include the effects of triggers and foreign keys, so neither runs again.
 import { getOrCreate } from "../../../core/maps.ts";
-import { bindable, type Connection, folded, quoted, type SqliteStatement, valuesOf } from "../connection.ts";
+import { type Connection, folded, quoted, type SqliteStatement } from "../connection.ts";
 import { bind, type Cell, cellOf, cellValue } from "./cells.ts";
 import { type SequenceChange, withSequences } from "./sequences.ts";
 import { hasKey, rowOf, type Table, tableOf } from "./tables.ts";
@@ -139,7 +139,7 @@ class TableWriter {
   }
 
   #valuesOfWhere({ before, rowid }: RowChange): Cell[] {
-    const cells = given(before!).map(bindable);
+    const cells = given(before!);
     if (!this.#isKeyed(before!)) return [...cells, rowid ?? null, ...cells];
     return [...this.#changes.key.flatMap((i) => bind(before![i] as Cell)), ...cells];
   }
@@ -172,7 +172,7 @@ class TableWriter {
       `DELETE FROM ${sql} WHERE ${this.#where(before)} RETURNING ${rowOf(this.#table)}`;
     const found = this.#statement(`take ${shapeOf(before)}`, text).all(...this.#valuesOfWhere(row));
     if (found.length !== 1) throw this.#changed(before);
-    const cells: Cell[] = valuesOf(found[0]);
+    const cells: Cell[] = found[0];
     const places = columns.map(folded);
     for (const [i, name] of this.#changes.columns.entries())
       if (after[i] !== undefined) cells[places.indexOf(folded(name))] = after[i];
@@ -195,7 +195,7 @@ class TableWriter {
 
   #changed(before: Cells): Error {
     const quote = this.#statement("quote", () => `SELECT substr(quote(${cellValue}), 1, 100)`);
-    const cells = given(before).map((cell) => valuesOf(quote.all(...bind(cell))[0])[0]);
+    const cells = given(before).map((cell) => quote.all(...bind(cell))[0][0]);
     const values = this.#namesOf(before).map((name, i) => `${name} = ${cells[i]}`);
     return new Error(
       `The table ${this.#table.name} no longer has exactly one row with ${values.join(", ")}.`,

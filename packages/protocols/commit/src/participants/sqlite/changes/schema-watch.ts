@@ -130,11 +130,11 @@ export class SchemaWatch {
     connection.exec("PRAGMA writable_schema = ON");
     const isDefensive = !connection.value("PRAGMA writable_schema");
     try {
-      if (isDefensive) connection.database.enableDefensive?.(false);
+      if (isDefensive) connection.database.enableDefensive(false);
       connection.exec(`PRAGMA writable_schema = ON; DELETE FROM temp.sqlite_schema WHERE ${isWatcher}`);
     } finally {
       connection.exec("PRAGMA writable_schema = OFF");
-      if (isDefensive) connection.database.enableDefensive?.(true);
+      if (isDefensive) connection.database.enableDefensive(true);
     }
   }
 }

@@ -1,6 +1,6 @@
 // The counters of AUTOINCREMENT. No session or trigger reports their changes.
 import { getOrCreate } from "../../../core/maps.ts";
-import { type Connection, quoted, valuesOf } from "../connection.ts";
+import { type Connection, quoted } from "../connection.ts";
 import { areSame, bind, type Cell, cellOf, cellValue } from "./cells.ts";
 
 /** The values of `sqlite_sequence` by table. A table has none before its first insert, and several only by a user's mistake. */
@@ -13,7 +13,7 @@ export function readSequences(connection: Connection, home = "main"): Sequences 
     return undefined;
   const sequences = new Map<string, Cell[]>();
   const text = `SELECT name, ${cellOf("seq")} AS seq FROM ${quoted(home)}.sqlite_sequence`;
-  for (const [name, value] of connection.prepare(text).all().map(valuesOf))
+  for (const [name, value] of connection.prepare(text).all())
     getOrCreate(sequences, String(name), () => []).push(value);
   return sequences;
 }

@@ -1,5 +1,5 @@
 import { OptionError } from "@coterie/host";
-import { type Connection, quoted, valuesOf } from "../connection.ts";
+import { type Connection, quoted } from "../connection.ts";
 import { areSame, bind, type Cell, idOf, isSame } from "./cells.ts";
 import type { RowChange, TableChanges } from "./replay.ts";
 import { hasKey, rowOf, type Table } from "./tables.ts";
@@ -90,8 +90,7 @@ export class TouchedRows {
     const { table } = this;
     const rows = new Map<Cell, readonly Cell[]>();
     const found = new Set<string>();
-    const add = (result: object): void => {
-      const row: Cell[] = valuesOf(result);
+    const add = (row: Cell[]): void => {
       const key = table.storedBy === "integer key" ? undefined : idOf(this.#keyOf(row));
       if (key !== undefined) found.add(key);
       rows.set(table.rowid ? row.at(-1)! : (key ?? row[table.key[0]!]!), row);
@@ -117,7 +116,7 @@ export class TouchedRows {
     if (!rowid || this.#connection.value(others, name) === 0) return undefined;
     const where =
       key.length > 0 ? `WHERE ${key.map((i) => `${quoted(columns[i]!)} IS NULL`).join(" OR ")}` : "";
-    const [all] = valuesOf(this.#connection.prepare(`SELECT count(*) FROM ${sql} ${where}`, false).all()[0]);
+    const [all] = this.#connection.prepare(`SELECT count(*) FROM ${sql} ${where}`, false).all()[0];
     return all - [...touched.values()].filter((row) => !isWhole(this.#keyOf(row))).length;
   }
 }
