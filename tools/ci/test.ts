@@ -86,7 +86,7 @@ async function lintAndBuild(): Promise<void> {
     results.check("changesets", ["node", "tools/ci/changesets.ts"]),
   ]);
   // This rule scans the whole workspace even for one file, so biome.json leaves it out.
-  const rule = ["--config-path=tools/lint/workspace.json", "--only=nursery/noFloatingPromises"];
+  const rule = ["--config-path=biome.workspace.json", "--only=nursery/noFloatingPromises"];
   await results.check("floating promises", ["biome", "lint", ...rule, "."]);
 }
 

@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import spawn from "cross-spawn";
+import { spawn } from "cross-spawn";
 
 export interface CommandOptions {
   readonly cwd: string;

@@ -25,7 +25,7 @@ export async function filesIn(folder: string): Promise<string[]> {
 export async function withExtracted<T>(tarball: string, use: (folder: string) => Promise<T>): Promise<T> {
   const folder = await mkdtemp(`${tarball}-`);
   try {
-    extract({ file: tarball, cwd: folder, strip: 1, sync: true });
+    await extract({ file: tarball, cwd: folder, strip: 1 });
     return await use(folder);
   } finally {
     await rm(folder, { recursive: true, force: true });
@@ -66,8 +66,8 @@ export function finishTarball(tarball: string, of: Package, options: FinishOptio
     });
     // Lists only files, as npm does. A fixed time makes the tarball reproducible.
     const mtime = new Date("2000-01-01T00:00:00Z");
-    create(
-      { file: tarball, cwd: folder, prefix: "package", gzip: true, portable: true, mtime, sync: true },
+    await create(
+      { file: tarball, cwd: folder, prefix: "package", gzip: true, portable: true, mtime },
       packed,
     );
   });

@@ -1,7 +1,7 @@
 // Builds the packages and installs their tarballs into a folder.
 import { cpSync, existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { sync as spawnSync } from "cross-spawn";
+import { spawnSync } from "cross-spawn";
 import { packageFolders, root } from "../../launch/projects.mjs";
 import { publishedPackages } from "../../release/packages.ts";
 import { packTogether, tarballName } from "../../release/tarballs.ts";

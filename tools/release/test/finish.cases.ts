@@ -105,7 +105,7 @@ test("a finished tarball has its license, its repository and working links", asy
   });
   await list({
     file: tarball,
-    onReadEntry({ type, path, mode = 0 }) {
+    onEntry({ type, path, mode = 0 }) {
       t.is(type, "File");
       if (path === "package/main.js" && process.platform !== "win32") t.is(mode & 0o777, 0o755);
     },

@@ -49,8 +49,8 @@ async function healed(): Promise<SoakNode> {
   for (let tries = 0; tries < 180; tries++) {
     const { groups } = await serving()[0]!.call("status");
     const lists = new Set(Object.values(groups).map(({ voters }) => voters.toSorted().join()));
-    const voters = serving().filter(({ id }) => groups["store"]!.voters.includes(id));
-    const leader = voters.find(({ id }) => id === groups["store"]!.leader);
+    const voters = serving().filter(({ id }) => groups.store!.voters.includes(id));
+    const leader = voters.find(({ id }) => id === groups.store!.leader);
     if (lists.size === 1 && voters.length === 3 && leader) return leader;
     await sleep(1_000);
   }

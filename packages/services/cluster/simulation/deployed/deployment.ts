@@ -27,7 +27,7 @@ export class Violation extends Error {
 /** The time in which a healthy cluster must do anything that a world waits for. */
 export const progressMs = 60_000;
 const callMs = 5_000;
-const isVerbose: boolean = process.env["DEPLOYED_LOG"] !== undefined;
+const isVerbose: boolean = process.env.DEPLOYED_LOG !== undefined;
 
 /** The machines of one world, and what their operator knows. Its methods wait in virtual time. */
 export class Deployment implements Environment {

@@ -150,7 +150,7 @@ export function countsReturn(deployment: Deployment, withinMs: number = 2 * prog
         if (idle.test(name)) counts.push([`${name} on ${id}`, count, 0]);
       counts.push([`timers on ${id}`, deployment.timersOf(process), 60]);
       if (!process.node) continue;
-      connections += metrics["gateway_clients"] ?? 0;
+      connections += metrics.gateway_clients ?? 0;
       for (const name of ["queue_sessions", "store_leases", "objects_nodes"])
         counts.push([`${name} on ${id}`, metrics[name] ?? 0, programs]);
       // The list keeps a lost worker for ten minutes. The kept messages have no consumer.

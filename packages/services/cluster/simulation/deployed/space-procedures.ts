@@ -79,9 +79,7 @@ export async function overwrite(deployment: Deployment): Promise<void> {
     await store.compact((await store.range({ prefix: "" }, { limit: 1 })).revision);
   });
   await deployment.until("no shrinking", () => {
-    const id = nodes.find(
-      (one) => world.node(one)!.cluster!.metrics()["disk_state_bytes"]! > 5 * value.length,
-    );
+    const id = nodes.find((one) => world.node(one)!.cluster!.metrics().disk_state_bytes! > 5 * value.length);
     return id && `${id} has ${filesOf(id)}`;
   });
   deployment.did("give space back");

@@ -9,7 +9,7 @@ import { type Event, note, now } from "./journal.ts";
 
 const name = process.argv[2]!;
 const isWorker = name !== "web";
-const record = (event: Event, at?: number): void => note(process.env["JOURNAL"]!, name, event, at);
+const record = (event: Event, at?: number): void => note(process.env.JOURNAL!, name, event, at);
 let isClosing = false;
 
 const cluster = await library.openCluster();
@@ -18,7 +18,7 @@ const { tasks, coordination } = await cluster.services(["tasks", "coordination"]
 /** Notes again and again that the lock is held. */
 async function hold({ name: lock, token, signal }: Holding, forMs: number, everyMs: number): Promise<void> {
   for (let at = now(), until = at + forMs; at < until; at = now()) {
-    const connection = cluster.metrics()["client_connections_total"]!;
+    const connection = cluster.metrics().client_connections_total!;
     // Timers run in order. So if the lease was over at that time, the signal is aborted first, even after a suspension.
     await sleep(everyMs, null, { signal });
     record({ type: "held", lock, token, connection }, at);

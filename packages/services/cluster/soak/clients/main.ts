@@ -49,7 +49,7 @@ const whisper = (text: string): void => say(text, false);
 const random = seededRandom(values.seed);
 
 // Otherwise each process takes seconds to compile the sources.
-process.env["NODE_COMPILE_CACHE"] ??= join(tmpdir(), "coterie-compile-cache");
+process.env.NODE_COMPILE_CACHE ??= join(tmpdir(), "coterie-compile-cache");
 
 const ports = new Set<number>();
 while (ports.size < 7) ports.add(await freePort());

@@ -34,7 +34,7 @@ async function noteOutages(): Promise<void> {
   for (let writtenAt = now(); !isClosing; await sleep(250)) {
     const isWritten = await files.write("/probe", "", { timeoutMs: 1_000 }).then(Boolean, () => false);
     if (now() - writtenAt >= outageMs && !isClosing)
-      note(process.env["JOURNAL"]!, cluster.host.id, { type: "outage" });
+      note(process.env.JOURNAL!, cluster.host.id, { type: "outage" });
     if (isWritten) writtenAt = now();
   }
 }

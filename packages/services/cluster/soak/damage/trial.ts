@@ -56,7 +56,7 @@ export class DamageTrial implements AsyncDisposable {
   #start(node: Node): Promise<void> {
     const i = this.#nodes.indexOf(node);
     return node.start(i < 2 ? "disk" : "memory", {
-      NODE_COMPILE_CACHE: process.env["NODE_COMPILE_CACHE"] ?? join(this.#folder, "compiled"),
+      NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE ?? join(this.#folder, "compiled"),
       COTERIE_LISTEN: this.#seeds[i]!,
       COTERIE_SEEDS: this.#seeds.join(),
       COTERIE_FOUNDERS: this.#nodes.map(({ id }) => id).join(),
@@ -170,7 +170,7 @@ export class DamageTrial implements AsyncDisposable {
     for (const node of this.#nodes)
       for (let found = -1, before = -2; found !== before; await sleep(1_000)) {
         await node.call("verify");
-        [before, found] = [found, (await node.call("metrics"))["health_damage_found"]!];
+        [before, found] = [found, (await node.call("metrics")).health_damage_found!];
       }
     await Promise.all(this.#nodes.map((node) => node.stop("SIGKILL")));
     await Promise.all(this.#nodes.map((node) => this.#start(node)));

@@ -7,7 +7,7 @@ import { defineWorkflow, runsOf, type WorkflowRun } from "@coterie/objects/workf
 import { openCluster } from "../../src/index.ts";
 import { serveCalls } from "../serve-calls.ts";
 
-const stepsFile = join(process.env["COTERIE_DATA"]!, "..", "steps");
+const stepsFile = join(process.env.COTERIE_DATA!, "..", "steps");
 const version = Number(process.argv[2]);
 const cluster = await openCluster({ steadyMs: 500 });
 const { store, tasks } = await cluster.services(["store", "tasks"]);

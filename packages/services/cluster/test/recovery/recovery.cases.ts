@@ -18,7 +18,7 @@ async function stopped(t: ExecutionContext) {
   const nodes = [first, ...(await Promise.all(["b", "c"].map((id) => start(id, { seeds: seedsOf(first) }))))];
   await (await first.store()).put("greeting", "hello");
   for (const node of nodes.toReversed()) await node.ready();
-  t.deepEqual(first.status().groups["store"]!.voters, founders);
+  t.deepEqual(first.status().groups.store!.voters, founders);
   await Promise.all(nodes.map((node) => node.close({ timeoutMs: 500 })));
 
   /** Starts a node next to `running`, and returns the line with which it is refused. */

@@ -18,7 +18,7 @@ async function inTurn(seed: string, settings: Record<string, object>): Promise<N
 
 test("scripts without a disk get no vote next to a server, which cannot leave its data to them [slow]", async (t) => {
   const nodes = await inTurn("scripts", { a: { founders: ["a"], steadyMs: 0 }, b: script, c: script });
-  t.like(nodes.world.node("a")!.status().groups["store"], { voters: ["a"], learners: ["b", "c"] });
+  t.like(nodes.world.node("a")!.status().groups.store, { voters: ["a"], learners: ["b", "c"] });
   await nodes.ask("b", (cluster: ClusterHandle) => cluster.ready());
   await t.throwsAsync(
     nodes.ask("a", (cluster: ClusterHandle) => cluster.leave()),
@@ -27,7 +27,7 @@ test("scripts without a disk get no vote next to a server, which cannot leave it
   for (const id of ["b", "c"]) nodes.world.crash(id);
   t.is(await nodes.ask("a", greeting), "hello");
   await nodes.world.runFor(60_000);
-  t.deepEqual(nodes.world.node("a")!.status().groups["store"]!.learners, []);
+  t.deepEqual(nodes.world.node("a")!.status().groups.store!.learners, []);
 });
 
 test("founders without a disk do not vote next to a founder with a disk", async (t) => {
