@@ -11,7 +11,9 @@ test("a situation is missed until the test reaches it, and an unlisted one is an
   t.throws(() => situations.reach("ful"), { message: /"ful" is not in the test's list/ });
 });
 
-test("drawn sequences reach their stated length", (t) => {
-  const lengths = fc.sample(fc.array(fc.nat(), { maxLength: 40 }), 200).map(({ length }) => length);
+test("drawn sequences reach their stated length", async (t) => {
+  const lengths = (await fc.sample(fc.array(fc.nat(), { maxLength: 40 }), { numRuns: 200 })).map(
+    ({ length }) => length,
+  );
   t.true(Math.max(...lengths) > 35);
 });

@@ -99,7 +99,7 @@ async function* cut(chunks: Chunks, size: number) {
 
 test("results and revisions are the same before and after the migration", async (t) => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(change, { maxLength: 20 }),
       fc.nat(20),
       fc.nat(20),

@@ -316,13 +316,13 @@ test("a greeting fits in 1,024 bytes with the longest names", (t) => {
   for (const { guard } of nodes) t.true(guard.say().length <= 1_024, `${guard.say().length}`);
 });
 
-test("the voters of a cluster never split, in whatever order they meet", (t) => {
+test("the voters of a cluster never split, in whatever order they meet", async (t) => {
   const ids = ["a", "b", "c", "d", "e"];
   const situations = new Situations("two settled nodes meet", "a settled node restarts");
   const kinds = ["link", "link", "link", "restart", "decide"].map((what) =>
     fc.record({ from: fc.nat(4), to: fc.nat(4), what: fc.constant(what) }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(swarm(kinds, 60), (steps) => {
       const nodes = ids.map(fresh);
       const links = ids.map(() => new Set<number>());

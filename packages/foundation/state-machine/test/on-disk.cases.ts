@@ -213,7 +213,7 @@ test("each command of a session is applied once, and after a crash everything is
   );
   const steps = fc.array(drawnStep, { minLength: 1, maxLength: 60 });
   await fc.assert(
-    fc.asyncProperty(steps, drawnLimits, fc.constantFrom(0, 2 ** 33), async (steps, limits, start) => {
+    fc.property(steps, drawnLimits, fc.constantFrom(0, 2 ** 33), async (steps, limits, start) => {
       const model = new SessionsModel(limits, situations);
       const twin = new Replica(new Sum(), limits);
       const member = async (stored = nothing()) => {

@@ -12,7 +12,7 @@ function matches([first, ...rest], words) {
 }
 const wordsOf = (key) => (key === "" ? [] : key.split("."));
 
-test("a topic finds the targets of all patterns that match it, while patterns are added and removed", (t) => {
+test("a topic finds the targets of all patterns that match it, while patterns are added and removed", async (t) => {
   const pattern = fc
     .array(fc.constantFrom("a", "b", "", "*", "#"), { maxLength: 4 })
     .map((words) => words.join("."));
@@ -25,7 +25,7 @@ test("a topic finds the targets of all patterns that match it, while patterns ar
     "the answer for a key changes",
     "two patterns have one target",
   );
-  fc.assert(
+  await fc.assert(
     fc.property(few(pattern), few(key), fc.array(change, { maxLength: 25 }), (patterns, keys, changes) => {
       const answers = new Map();
       const topics = new Topics();
@@ -55,9 +55,9 @@ test("a topic finds the targets of all patterns that match it, while patterns ar
   t.deepEqual(situations.missed, []);
 });
 
-test("a page has the lowest wanted keys, and says whether more follow", (t) => {
+test("a page has the lowest wanted keys, and says whether more follow", async (t) => {
   const keys = fc.uniqueArray(fc.nat(99), { maxLength: 40 });
-  fc.assert(
+  await fc.assert(
     fc.property(keys, fc.integer({ min: 1, max: 9 }), fc.nat(99), (all, limit, after) => {
       const wanted = all.filter((key) => key >= after).sort((a, b) => a - b);
       t.deepEqual(

@@ -41,8 +41,8 @@ const { value: anything } = fc.letrec((tie) => ({
   ),
 }));
 
-test("plain values are decoded as they were", (t) => {
-  fc.assert(
+test("plain values are decoded as they were", async (t) => {
+  await fc.assert(
     fc.property(anything, (value) => isDeepStrictEqual(kept(value), value)),
     { numRuns: 2_000 },
   );

@@ -55,82 +55,77 @@ test("snapshots are whole, and what was committed or cleared stays so, after any
   const length = fc.oneof({ weight: 40, arbitrary: fc.nat(300) }, fc.constantFrom(2 ** 18, 2 ** 18 + 1));
   const write = step("write", { lengths: fc.array(length, { maxLength: 3 }), commits: fc.nat(4) });
   const steps = swarm([write, write, step("clear"), step("read", { stops: fc.boolean() }), restart], 12);
-  const property = fc.asyncProperty(
-    steps,
-    fc.integer({ min: 1, max: 3 }),
-    fc.nat(),
-    async (plan, keep, seed) => {
-      const machine = new Machine(seed);
-      const open = () => openSnapshots(machine.slow, { folder: "s", keep });
-      let store = await open();
-      const bodies = [];
-      /** What the newest snapshot may be. The first is the last acknowledged one, and `undefined` stands for none. */
-      let allowed = [undefined];
-      let failed: string | undefined;
-      const read = async (stops) => {
-        const snapshot = await store.latest();
-        const number = snapshot?.metadata[0];
-        assert.ok(allowed.includes(number), `found ${number} instead of ${allowed}`);
-        if (snapshot === undefined) return undefined;
-        const pieces = [];
-        for await (const piece of store.read(snapshot)) {
-          situations.reach("a reader that stops halfway", stops);
-          if (stops) return number;
-          pieces.push(piece);
-        }
-        assert.ok(Buffer.concat(pieces).equals(bodies[number]));
-        situations.reach("several frames", pieces.length > 1);
-        return number;
-      };
-      const actions = {
-        async write({ lengths, commits }) {
-          const number = bodies.length;
-          const chunks = lengths.map((size, i) => Buffer.alloc(size, `${number}/${i}.`));
-          bodies.push(Buffer.concat(chunks));
-          await using writer = await store.begin(Uint8Array.of(number));
-          await assert.rejects(store.begin(Uint8Array.of(number)), { code: "SNAPSHOT_STATE" });
-          for (const chunk of chunks) await writer.write(chunk).then(() => chunk.fill(0));
-          if (!commits) return;
-          allowed.push(number);
-          assert.equal(await writer.commit(), store.sequences[0]);
-          allowed = [number];
-          assert.ok(store.sequences.length <= keep);
-          situations.reach("a commit after a failure", failed === "write");
-        },
-        async clear() {
-          allowed.push(undefined);
-          await store.clear();
-          allowed = [undefined];
-          situations.reach("a clear after a failed clear", failed === "clear");
-        },
-        read: ({ stops }) => read(stops),
-        async restart(how) {
-          await machine.restart(how);
-          store = await open();
-          const number = await read(false);
-          situations.reach("a failed commit is found", number !== undefined && number !== allowed[0]);
-          allowed = [number];
-          assert.equal((await machine.disk.list("s")).length, store.sequences.length);
-        },
-      };
-      for (const next of [...plan, { name: "restart", power: false }]) {
-        const { random } = machine.disk;
-        failed = undefined;
-        if (next.name !== "restart" && random(2) === 0)
-          machine.fail({
-            kind: random(8) === 0 ? "crashAt" : "failAt",
-            after: random(next.name === "write" ? 10 : 3),
-          });
-        // A caller may repeat a call that has failed.
-        for (let tries = 1 + random(2); tries > 0; tries--) {
-          if (await machine.succeeds(actions[next.name](next))) break;
-          failed = next.name;
-        }
-        assert.equal(machine.slow.openFiles, 0);
-        if (failed && random(2) === 0) await actions.restart({ power: false });
+  const property = fc.property(steps, fc.integer({ min: 1, max: 3 }), fc.nat(), async (plan, keep, seed) => {
+    const machine = new Machine(seed);
+    const open = () => openSnapshots(machine.slow, { folder: "s", keep });
+    let store = await open();
+    const bodies = [];
+    /** What the newest snapshot may be. The first is the last acknowledged one, and `undefined` stands for none. */
+    let allowed = [undefined];
+    let failed: string | undefined;
+    const read = async (stops) => {
+      const snapshot = await store.latest();
+      const number = snapshot?.metadata[0];
+      assert.ok(allowed.includes(number), `found ${number} instead of ${allowed}`);
+      if (snapshot === undefined) return undefined;
+      const pieces = [];
+      for await (const piece of store.read(snapshot)) {
+        situations.reach("a reader that stops halfway", stops);
+        if (stops) return number;
+        pieces.push(piece);
       }
-    },
-  );
+      assert.ok(Buffer.concat(pieces).equals(bodies[number]));
+      situations.reach("several frames", pieces.length > 1);
+      return number;
+    };
+    const actions = {
+      async write({ lengths, commits }) {
+        const number = bodies.length;
+        const chunks = lengths.map((size, i) => Buffer.alloc(size, `${number}/${i}.`));
+        bodies.push(Buffer.concat(chunks));
+        await using writer = await store.begin(Uint8Array.of(number));
+        await assert.rejects(store.begin(Uint8Array.of(number)), { code: "SNAPSHOT_STATE" });
+        for (const chunk of chunks) await writer.write(chunk).then(() => chunk.fill(0));
+        if (!commits) return;
+        allowed.push(number);
+        assert.equal(await writer.commit(), store.sequences[0]);
+        allowed = [number];
+        assert.ok(store.sequences.length <= keep);
+        situations.reach("a commit after a failure", failed === "write");
+      },
+      async clear() {
+        allowed.push(undefined);
+        await store.clear();
+        allowed = [undefined];
+        situations.reach("a clear after a failed clear", failed === "clear");
+      },
+      read: ({ stops }) => read(stops),
+      async restart(how) {
+        await machine.restart(how);
+        store = await open();
+        const number = await read(false);
+        situations.reach("a failed commit is found", number !== undefined && number !== allowed[0]);
+        allowed = [number];
+        assert.equal((await machine.disk.list("s")).length, store.sequences.length);
+      },
+    };
+    for (const next of [...plan, { name: "restart", power: false }]) {
+      const { random } = machine.disk;
+      failed = undefined;
+      if (next.name !== "restart" && random(2) === 0)
+        machine.fail({
+          kind: random(8) === 0 ? "crashAt" : "failAt",
+          after: random(next.name === "write" ? 10 : 3),
+        });
+      // A caller may repeat a call that has failed.
+      for (let tries = 1 + random(2); tries > 0; tries--) {
+        if (await machine.succeeds(actions[next.name](next))) break;
+        failed = next.name;
+      }
+      assert.equal(machine.slow.openFiles, 0);
+      if (failed && random(2) === 0) await actions.restart({ power: false });
+    }
+  });
   await fc.assert(property, { numRuns: depth(150) });
   t.deepEqual(isShort ? [] : situations.missed, []);
 });
@@ -157,7 +152,7 @@ for (const [kind, open] of Object.entries(smallFiles))
     const situations = new Situations("two at once", "a failed replacement", "it survives", "a lost file");
     const pause = { turns: fc.nat(150) };
     const steps = swarm([step("replace", pause), step("verify", pause), step("lose"), fail(12), restart], 25);
-    const property = fc.asyncProperty(steps, fc.nat(), async (plan, seed) => {
+    const property = fc.property(steps, fc.nat(), async (plan, seed) => {
       const machine = new Machine(seed);
       let file = await open(machine.slow);
       let [written, shown, calls] = [0, 0, []];
@@ -214,7 +209,7 @@ test("a compacting journal keeps every acknowledged change, wherever a compactio
     closes: fc.boolean(),
     end: restart,
   });
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(life, { minLength: 1, maxLength: 2 }),
     fc.nat(),
     async (lives, seed) => {

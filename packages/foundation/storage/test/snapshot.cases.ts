@@ -42,7 +42,7 @@ test("latest() of an empty store is undefined", async (t) => {
 
 test("a snapshot written in any pieces is read back whole, also after reopening", async (t) => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.uint8Array({ maxLength: 3000 }), { maxLength: 8 }),
       fc.integer({ min: 0, max: 700_000 }),
       fc.uint8Array({ maxLength: 300 }),

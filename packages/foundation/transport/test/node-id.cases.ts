@@ -8,9 +8,9 @@ const names = fc.oneof(
   fc.constantFrom("a\n", "\u0430", "a b", "a/b"),
 );
 
-test("a transport accepts exactly the valid node ids", (t) => {
+test("a transport accepts exactly the valid node ids", async (t) => {
   const network = memoryNetwork();
-  fc.assert(
+  await fc.assert(
     fc.property(names, (name) => {
       try {
         const transport = network.transport(name);

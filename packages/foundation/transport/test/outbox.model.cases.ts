@@ -48,7 +48,7 @@ const anySteps = swarm(
 test("records leave an outbox once and in order, its limits hold, and waiting senders continue when there is room", async (t) => {
   const situations = new Situations("full of bytes", "full of records", "put back", "a sender waits");
   await fc.assert(
-    fc.asyncProperty(anySteps, async (steps) => {
+    fc.property(anySteps, async (steps) => {
       const outbox = new Outbox(outboxLimits(limits));
       const counters = new Counters();
       let queued = [];

@@ -45,8 +45,8 @@ function isCompact(context: CausalContext): boolean {
 
 const context = dotList.map((dots) => ({ dots: setOf(dots), value: contextOf(dots) }));
 
-test("a context is the set of its dots, regardless of their order", (t) => {
-  fc.assert(
+test("a context is the set of its dots, regardless of their order", async (t) => {
+  await fc.assert(
     fc.property(dotList, (dots) => {
       const value = contextOf(dots);
       t.deepEqual(sorted(dotsOf(value)), sorted(setOf(dots)));
@@ -62,8 +62,8 @@ test("a context is the set of its dots, regardless of their order", (t) => {
   );
 });
 
-test("merge, intersect, subtract and compare work as for sets", (t) => {
-  fc.assert(
+test("merge, intersect, subtract and compare work as for sets", async (t) => {
+  await fc.assert(
     fc.property(context, context, (a, b) => {
       const inBoth = [...a.dots].filter((dot) => b.dots.has(dot));
       const onlyInA = [...a.dots].filter((dot) => !b.dots.has(dot));
@@ -84,8 +84,8 @@ test("merge, intersect, subtract and compare work as for sets", (t) => {
   );
 });
 
-test("merging in place returns whether anything was new, and does not change the argument", (t) => {
-  fc.assert(
+test("merging in place returns whether anything was new, and does not change the argument", async (t) => {
+  await fc.assert(
     fc.property(context, context, (a, b) => {
       const mutable = a.value.toMutable();
       const json = JSON.stringify(b.value);
@@ -98,8 +98,8 @@ test("merging in place returns whether anything was new, and does not change the
   );
 });
 
-test("merge is a semilattice join", (t) => {
-  fc.assert(
+test("merge is a semilattice join", async (t) => {
+  await fc.assert(
     fc.property(context, context, context, ({ value: a }, { value: b }, { value: c }) => {
       t.deepEqual(a.merge(b).toJSON(), b.merge(a).toJSON());
       t.deepEqual(a.merge(b).merge(c).toJSON(), a.merge(b.merge(c)).toJSON());
@@ -109,8 +109,8 @@ test("merge is a semilattice join", (t) => {
   );
 });
 
-test("the next dot is unused, even if a replica's own dots returned after a gap", (t) => {
-  fc.assert(
+test("the next dot is unused, even if a replica's own dots returned after a gap", async (t) => {
+  await fc.assert(
     fc.property(context, ({ value, dots }) => {
       const { counter } = value.next("a");
       t.true(counter >= 1);
@@ -163,8 +163,8 @@ test("a context created from a vector contains all its events, at any size", (t)
   );
 });
 
-test("encoding to bytes and JSON is reversible and canonical", (t) => {
-  fc.assert(
+test("encoding to bytes and JSON is reversible and canonical", async (t) => {
+  await fc.assert(
     fc.property(dotList, (dots) => {
       const value = contextOf(dots);
       const bytes = encodeCausalContext(value);
@@ -176,8 +176,8 @@ test("encoding to bytes and JSON is reversible and canonical", (t) => {
   );
 });
 
-test("causal context: truncated and damaged encodings are rejected", (t) => {
-  fc.assert(
+test("causal context: truncated and damaged encodings are rejected", async (t) => {
+  await fc.assert(
     fc.property(dotList, (dots) => {
       for (const bad of damaged(encodeCausalContext(contextOf(dots)))) {
         t.throws(() => decodeCausalContext(bad), { code: "CLOCKS_MALFORMED_BYTES" });
@@ -260,14 +260,14 @@ test("the number of gaps is limited in all operations", (t) => {
   t.true(full.add("a", 4), "a gap that closes needs no room");
 });
 
-test("a mutable context is the set of its dots after any changes, and its snapshots do not change", (t) => {
+test("a mutable context is the set of its dots after any changes, and its snapshots do not change", async (t) => {
   const step = fc.tuple(
     fc.constantFrom("add", "addRange", "merge"),
     id,
     fc.integer({ min: 1, max: 12 }),
     fc.nat(3),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 20 }), (steps) => {
       const mutable = mutableCausalContext();
       const dots = new Set<string>();

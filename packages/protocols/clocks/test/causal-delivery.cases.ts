@@ -41,9 +41,9 @@ function chat(choices: readonly { at: number; act: number }[]): {
   return { log, causes };
 }
 
-test("each member delivers each message once, after its causes, for any order of arrival", (t) => {
+test("each member delivers each message once, after its causes, for any order of arrival", async (t) => {
   const choice = fc.record({ at: fc.nat(3), act: fc.nat(1000) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(choice, { maxLength: 80 }), (choices) => {
       const { log, causes } = chat(choices);
       for (const delivered of log.values()) {

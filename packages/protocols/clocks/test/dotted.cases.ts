@@ -68,8 +68,8 @@ function run(steps: readonly (typeof step extends fc.Arbitrary<infer S> ? S : ne
 
 const history = fc.array(step, { maxLength: 40 });
 
-test("siblings are exactly the writes that no known write has overwritten", (t) => {
-  fc.assert(
+test("siblings are exactly the writes that no known write has overwritten", async (t) => {
+  await fc.assert(
     fc.property(history, (steps) => {
       for (const { set, known, gone } of run(steps)) {
         const current = [...known].filter((write) => !gone.has(write));
@@ -81,8 +81,8 @@ test("siblings are exactly the writes that no known write has overwritten", (t) 
   );
 });
 
-test("sync is a semilattice join, and compare is its order", (t) => {
-  fc.assert(
+test("sync is a semilattice join, and compare is its order", async (t) => {
+  await fc.assert(
     fc.property(history, (steps) => {
       const [a, b, c] = run(steps).map(({ set }) => set) as [Siblings, Siblings, Siblings];
       t.deepEqual(a.sync(b).entries, b.sync(a).entries);
@@ -180,8 +180,8 @@ const encode = (set: Siblings): Uint8Array =>
 const decode = (bytes: Uint8Array): Siblings =>
   decodeDottedVersionVectorSet(bytes, (value) => new TextDecoder("utf-8", { fatal: true }).decode(value));
 
-test("encoding to bytes and JSON is reversible", (t) => {
-  fc.assert(
+test("encoding to bytes and JSON is reversible", async (t) => {
+  await fc.assert(
     fc.property(history, (steps) => {
       for (const { set } of run(steps)) {
         t.deepEqual(decode(encode(set)).entries, set.entries);

@@ -30,8 +30,8 @@ const stamp = fc
   .tuple(wallMs, fc.integer({ min: 0, max: 65_535 }))
   .map(([ms, logical]) => hybridStamp(ms, logical));
 
-test("strings and bytes sort like the stamps, and convert back to them", (t) => {
-  fc.assert(
+test("strings and bytes sort like the stamps, and convert back to them", async (t) => {
+  await fc.assert(
     fc.property(stamp, stamp, (a, b) => {
       const ordering = compare(a, b);
       const byText = String(a) < String(b) ? "before" : String(a) > String(b) ? "after" : "equal";
@@ -52,13 +52,13 @@ test("strings and bytes sort like the stamps, and convert back to them", (t) => 
   t.is(String(hybridStamp(1, 2)), "0000000000010002");
 });
 
-test("stamps always increase, even if the machine's clock does not", (t) => {
+test("stamps always increase, even if the machine's clock does not", async (t) => {
   const step = fc.oneof(
     fc.record({ to: fc.integer({ min: 0, max: 50 }) }),
     fc.constant("now" as const),
     fc.record({ receive: fc.tuple(fc.integer({ min: 0, max: 60 }), fc.constantFrom(0, 1, 3, 65_534)) }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), origins, (steps, origin) => {
       const machine = new Machine(origin);
       const clock = createHybridClock(machine, { driftMaxMs: 20 });
@@ -144,8 +144,8 @@ test("after a restart, stamps continue after the persisted one, even if the mach
   t.is(again.aheadMs, 4900);
 });
 
-test("with a persisted ceiling, no stamp is repeated after a crash", (t) => {
-  fc.assert(
+test("with a persisted ceiling, no stamp is repeated after a crash", async (t) => {
+  await fc.assert(
     fc.property(fc.array(fc.integer({ min: -50, max: 50 }), { maxLength: 40 }), (jumps) => {
       const machine = new Machine(1000);
       const clock = createHybridClock(machine);

@@ -77,8 +77,8 @@ function isNormalEvent(event: EventJSON): boolean {
   );
 }
 
-test("clocks compare like the sets of known events", (t) => {
-  fc.assert(
+test("clocks compare like the sets of known events", async (t) => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
       const all = simulate(steps).slice(-25);
       for (const a of all) for (const b of all) t.is(compare(a.clock, b.clock), truth(a, b));
@@ -87,8 +87,8 @@ test("clocks compare like the sets of known events", (t) => {
   );
 });
 
-test("clocks stay in normal form, and encoding to bytes and JSON is reversible", (t) => {
-  fc.assert(
+test("clocks stay in normal form, and encoding to bytes and JSON is reversible", async (t) => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       for (const { clock } of simulate(steps).slice(-10)) {
         const json = clock.toJSON();
@@ -247,8 +247,8 @@ test("the number of splits is limited, and all operations work at the maximum de
   t.is(String(whole.event()), "(1, 512)");
 });
 
-test("interval tree: truncated and damaged encodings are rejected", (t) => {
-  fc.assert(
+test("interval tree: truncated and damaged encodings are rejected", async (t) => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
       for (const bad of damaged(encodeIntervalTreeClock(simulate(steps).at(-1)!.clock))) {
         t.throws(() => decodeIntervalTreeClock(bad), { code: "CLOCKS_MALFORMED_BYTES" });

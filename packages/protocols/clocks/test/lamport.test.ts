@@ -6,8 +6,8 @@ const stamp = fc
   .record({ time: fc.integer({ min: 0, max: 5 }), id: fc.constantFrom("a", "b", "10", "9") })
   .map((of) => lamportStamp(of));
 
-test("stamps are totally ordered", (t) => {
-  fc.assert(
+test("stamps are totally ordered", async (t) => {
+  await fc.assert(
     fc.property(stamp, stamp, stamp, (a, b, c) => {
       t.not(compare(a, b), "concurrent");
       t.is(compare(a, b) === "before", compare(b, a) === "after");
@@ -17,9 +17,9 @@ test("stamps are totally ordered", (t) => {
   );
 });
 
-test("an event has a smaller stamp than its effects", (t) => {
+test("an event has a smaller stamp than its effects", async (t) => {
   const step = fc.record({ at: fc.constantFrom("p", "q", "r"), take: fc.option(fc.nat()) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
       const clocks = new Map(["p", "q", "r"].map((id) => [id, createLamportClock(id)]));
       const last = new Map<string, LamportStamp>();

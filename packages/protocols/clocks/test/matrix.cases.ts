@@ -29,8 +29,8 @@ function learn(into: Set<string>, from: ReadonlySet<string>): void {
   for (const event of from) into.add(event);
 }
 
-test("a row contains the events that the member has seen, as far as the owner knows", (t) => {
-  fc.assert(
+test("a row contains the events that the member has seen, as far as the owner knows", async (t) => {
+  await fc.assert(
     fc.property(execution, (steps) => {
       const clocks = new Map(members.map((id) => [id, createMatrixClock(id, members)]));
       const truth = new Map(members.map((id) => [id, fresh()]));

@@ -16,9 +16,9 @@ function meetOfAll(seen: readonly VersionVector[]): VersionVector {
   return seen.reduce((a, b) => a.meet(b));
 }
 
-test("the stable events are always the meet of the members' events", (t) => {
+test("the stable events are always the meet of the members' events", async (t) => {
   const observation = fc.tuple(fc.constantFrom(...members), vector);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(observation, { maxLength: 30 }), (observations) => {
       const tracker = createStabilityTracker(members);
       const seen = new Map(members.map((member) => [member, versionVector()]));
@@ -41,13 +41,13 @@ test("the stable events are always the meet of the members' events", (t) => {
   );
 });
 
-test("stable events stay stable when members join and leave", (t) => {
+test("stable events stay stable when members join and leave", async (t) => {
   const step = fc.oneof(
     fc.record({ join: fc.constantFrom("a", "b", "c", "d"), seen: vector }),
     fc.record({ leave: fc.constantFrom("a", "b", "c", "d") }),
     fc.record({ from: fc.constantFrom("a", "b", "c", "d"), seen: vector }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
       const tracker = createStabilityTracker(members);
       let last = tracker.stable();
@@ -108,13 +108,13 @@ test("a tracker can continue from persisted stable events", (t) => {
   t.true(tracker.isStable("a", 4));
 });
 
-test("the stable events follow the definition while members join, join again and leave", (t) => {
+test("the stable events follow the definition while members join, join again and leave", async (t) => {
   const step = fc.record({
     act: fc.constantFrom("observe", "observe", "join", "leave", "ask"),
     member: fc.constantFrom(...members, "d"),
     vector,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
       const tracker = createStabilityTracker(members);
       const seen = new Map(members.map((member) => [member, versionVector()]));

@@ -18,8 +18,8 @@ const step = fc.oneof(
   fc.record({ at: fc.constantFrom(...processes), act: fc.constant("receive" as const), which: fc.nat() }),
 );
 
-test("stamps compare like the events' causal pasts", (t) => {
-  fc.assert(
+test("stamps compare like the events' causal pasts", async (t) => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
       const clocks = new Map(processes.map((id) => [id, createVectorClock(id)]));
       // The model: each event with the set of all events before it.

@@ -10,8 +10,8 @@ import {
 } from "../src/index.ts";
 import { damaged, dots, forged, model } from "./arbitraries.ts";
 
-test("encoding is reversible, and equal vectors have equal bytes", (t) => {
-  fc.assert(
+test("encoding is reversible, and equal vectors have equal bytes", async (t) => {
+  await fc.assert(
     fc.property(model, (of) => {
       const entries = dots(of);
       const a = versionVector(entries);
@@ -28,8 +28,8 @@ test("encoding is reversible, and equal vectors have equal bytes", (t) => {
   );
 });
 
-test("version vector: truncated and damaged encodings are rejected", (t) => {
-  fc.assert(
+test("version vector: truncated and damaged encodings are rejected", async (t) => {
+  await fc.assert(
     fc.property(model, (of) => {
       const bytes = encodeVersionVector(versionVector(dots(of)));
       decodeVersionVector(bytes);
@@ -41,8 +41,8 @@ test("version vector: truncated and damaged encodings are rejected", (t) => {
   );
 });
 
-test("random bytes are rejected without large allocations", (t) => {
-  fc.assert(
+test("random bytes are rejected without large allocations", async (t) => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), (noise) => {
       t.throws(() => decodeVersionVector(noise), { code: "CLOCKS_MALFORMED_BYTES" });
       t.throws(() => decodeVersionVector(Uint8Array.from([0x11, 0xff, 0xff, 0x7f, ...noise])), {

@@ -19,8 +19,8 @@ function same(a: VersionVector, b: VersionVector): boolean {
   return JSON.stringify(a) === JSON.stringify(b) && compare(a, b) === "equal";
 }
 
-test("compare is the pointwise order, for any rosters", (t) => {
-  fc.assert(
+test("compare is the pointwise order, for any rosters", async (t) => {
+  await fc.assert(
     fc.property(model, model, (a, b) => {
       const x = versionVector(dots(a));
       const y = versionVector(dots(b));
@@ -32,8 +32,8 @@ test("compare is the pointwise order, for any rosters", (t) => {
   );
 });
 
-test("vectors with the same roster compare and merge like any others", (t) => {
-  fc.assert(
+test("vectors with the same roster compare and merge like any others", async (t) => {
+  await fc.assert(
     fc.property(
       model,
       fc.array(id, { maxLength: 20 }),
@@ -53,8 +53,8 @@ test("vectors with the same roster compare and merge like any others", (t) => {
   );
 });
 
-test("merge and meet form a distributive lattice", (t) => {
-  fc.assert(
+test("merge and meet form a distributive lattice", async (t) => {
+  await fc.assert(
     fc.property(vector, vector, vector, (a, b, c) => {
       t.true(same(a.merge(b), b.merge(a)), "merge commutes");
       t.true(same(a.meet(b), b.meet(a)), "meet commutes");
@@ -71,8 +71,8 @@ test("merge and meet form a distributive lattice", (t) => {
   );
 });
 
-test("increment returns a later vector and does not change the old one", (t) => {
-  fc.assert(
+test("increment returns a later vector and does not change the old one", async (t) => {
+  await fc.assert(
     fc.property(vector, id, (a, name) => {
       fc.pre(a.get(name) < Number.MAX_SAFE_INTEGER);
       const before = JSON.stringify(a);
@@ -85,8 +85,8 @@ test("increment returns a later vector and does not change the old one", (t) => 
   );
 });
 
-test("observe raises an entry and never lowers it", (t) => {
-  fc.assert(
+test("observe raises an entry and never lowers it", async (t) => {
+  await fc.assert(
     fc.property(vector, id, counter, (a, name, value) => {
       const b = a.observe(name, value);
       t.is(b.get(name), Math.max(a.get(name), value));
@@ -95,7 +95,7 @@ test("observe raises an entry and never lowers it", (t) => {
   );
 });
 
-test("a mutable vector behaves like the immutable one, and its snapshots do not change", (t) => {
+test("a mutable vector behaves like the immutable one, and its snapshots do not change", async (t) => {
   const step = fc.oneof(
     fc.record({ kind: fc.constant("increment" as const), id }),
     fc.record({ kind: fc.constant("observe" as const), id, counter: fc.integer({ min: 0, max: 9 }) }),
@@ -104,7 +104,7 @@ test("a mutable vector behaves like the immutable one, and its snapshots do not 
     fc.record({ kind: fc.constant("snapshot" as const) }),
   );
   const small = model.filter((of) => [...of.values()].every((value) => value < 1e6));
-  fc.assert(
+  await fc.assert(
     fc.property(small, fc.array(step, { maxLength: 30 }), (start, steps) => {
       let value = versionVector(dots(start));
       const mutable = value.toMutable();
@@ -135,8 +135,8 @@ test("a mutable vector behaves like the immutable one, and its snapshots do not 
   );
 });
 
-test("JSON preserves all ids, also those with a special meaning in JavaScript objects", (t) => {
-  fc.assert(
+test("JSON preserves all ids, also those with a special meaning in JavaScript objects", async (t) => {
+  await fc.assert(
     fc.property(vector, (a) => {
       t.true(same(versionVector(JSON.parse(JSON.stringify(a))), a));
     }),

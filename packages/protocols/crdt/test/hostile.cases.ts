@@ -26,8 +26,8 @@ import { resealed } from "./support/mutations.ts";
 const runs = depth(40);
 
 for (const target of targets)
-  test(`${target.name}: mutated bytes are rejected completely or are valid`, (t) => {
-    const { refused, equal, other } = attack(target, runs, 1);
+  test(`${target.name}: mutated bytes are rejected completely or are valid`, async (t) => {
+    const { refused, equal, other } = await attack(target, runs, 1);
     t.is(refused + equal + other, runs);
   });
 

@@ -197,9 +197,9 @@ const step = fc.record({
 });
 
 for (const [name, { create, edit, bad, read }] of Object.entries(kinds))
-  test(`${name}: a call that fails changes nothing, and the next calls work`, (t) => {
+  test(`${name}: a call that fails changes nothing, and the next calls work`, async (t) => {
     let failed = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(step, { minLength: 5, maxLength: 40, size: "max" }),
         fc.boolean(),

@@ -20,8 +20,8 @@ test("an interval from a place to itself is the whole circle", (t) => {
 
 const place = fc.nat(63);
 
-test("each place lies in exactly one of the two arcs between two others", (t) => {
-  fc.assert(
+test("each place lies in exactly one of the two arcs between two others", async (t) => {
+  await fc.assert(
     fc.property(place, place, place, (id, a, b) => {
       if (a !== b) t.not(isUpTo(id, a, b), isUpTo(id, b, a));
       t.is(after(a, distance(a, b, 6), 6), b);

@@ -62,13 +62,13 @@ test("a key on another node than its owner moves when that node is removed", (t)
   assertBounded(t, bounded, placement);
 });
 
-test("the bounds hold and moves() is complete after any changes of keys and nodes", (t) => {
+test("the bounds hold and moves() is complete after any changes of keys and nodes", async (t) => {
   const step = fc.oneof(
     { weight: 6, arbitrary: fc.record({ assign: fc.nat(200) }) },
     { weight: 3, arbitrary: fc.record({ release: fc.nat(200) }) },
     { weight: 1, arbitrary: fc.record({ flip: fc.nat(9) }) },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 150 }), fc.constantFrom(0.01, 0.25, 2), (steps, epsilon) => {
       const ring = new HashRing([{ id: "base", weight: 2 }, "node-0"], small);
       const bounded = new BoundedLoads(ring, { epsilon });

@@ -33,7 +33,7 @@ function ownersOf(placement: Placement): string[] {
 
 function testEach(
   title: string,
-  body: (t: import("ava").ExecutionContext, subject: Subject) => void,
+  body: (t: import("ava").ExecutionContext, subject: Subject) => void | Promise<void>,
   chosen = subjects,
 ): void {
   for (const subject of chosen) test(`${subject.name}: ${title}`, (t) => body(t, subject));
@@ -61,12 +61,12 @@ testEach("the order in which nodes are given matters only for ordered strategies
 
 testEach(
   "owners depend only on the present nodes, not on earlier ones",
-  (t, { make }) => {
+  async (t, { make }) => {
     const ids = nodeIds(8);
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.constantFrom(...ids), { maxLength: 30 }),
-        fc.infiniteStream(fc.nat(3)),
+        fc.iterator(fc.nat(3), { minLength: Number.POSITIVE_INFINITY }),
         (flips, weights) => {
           const weight = (id: string) => 1 + (Number(id.at(-1)) % 3);
           const there = new Set(ids.slice(0, 3));
@@ -277,9 +277,9 @@ testEach("invalid keys, counts, hashes and options throw", (t, { make }) => {
   }
 });
 
-testEach("any value is placed as a key or throws a HashingError", (t, { make }) => {
+testEach("any value is placed as a key or throws a HashingError", async (t, { make }) => {
   const placement = make(nodeIds(5));
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.oneof(fc.anything(), fc.string({ unit: anyCharacter }), fc.uint8Array(), fc.maxSafeInteger()),
       (key) => {

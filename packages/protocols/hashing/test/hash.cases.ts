@@ -33,8 +33,8 @@ test("murmur3 returns the published values", (t) => {
   t.is(murmur3.bytes(Uint8Array.of(0xff, 0xff, 0xff, 0xff), 0), 0x76293b50);
 });
 
-test("a string has the hash of its UTF-8 bytes", (t) => {
-  fc.assert(
+test("a string has the hash of its UTF-8 bytes", async (t) => {
+  await fc.assert(
     fc.property(fc.oneof(fc.string(), fc.string({ unit: anyCharacter })), fc.nat(), (text, seed) => {
       t.is(murmur3.string!(text, seed), murmur3.bytes(bytesOf(text), seed));
     }),
@@ -50,8 +50,8 @@ test("a string with one non-ASCII character at any position has the hash of its 
   }
 });
 
-test("an integer has the hash of its int64 bytes", (t) => {
-  fc.assert(
+test("an integer has the hash of its int64 bytes", async (t) => {
+  await fc.assert(
     fc.property(fc.maxSafeInteger(), fc.nat(), (value, seed) => {
       const bytes = new Uint8Array(8);
       new DataView(bytes.buffer).setBigInt64(0, BigInt(value), true);
@@ -77,8 +77,8 @@ test("mix has no collisions among 100,000 values", (t) => {
   t.is(seen.size, 100_000);
 });
 
-test("cellStart returns the first hash that scale maps to the cell", (t) => {
-  fc.assert(
+test("cellStart returns the first hash that scale maps to the cell", async (t) => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 1_048_576 }), fc.nat(), (count, pick) => {
       const cell = pick % count;
       const start = cellStart(cell, count);
@@ -90,9 +90,9 @@ test("cellStart returns the first hash that scale maps to the cell", (t) => {
   );
 });
 
-test("negativeLog is accurate to a few bits, and falls as scores rise", (t) => {
+test("negativeLog is accurate to a few bits, and falls as scores rise", async (t) => {
   const edges = fc.constantFrom(0, 1, 2, 0x7fffffff, 0x80000000, 0xffffffff);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.integer({ min: 0, max: 0xffffffff }), edges), (score) => {
       const truth = -Math.log((score + 0.5) / 2 ** 32);
       t.true(Math.abs(negativeLog(toUnitInterval(score)) - truth) <= 1e-15 * truth + 1e-25);

@@ -28,14 +28,18 @@ needs(
   "libmemcached",
   hasLibrary,
   test,
-)("ketama: keys have the same owners as in libmemcached", (t) => {
-  const bytes = fc.sample(fc.uint8Array({ minLength: 1, maxLength: 250, size: "max" }), {
+)("ketama: keys have the same owners as in libmemcached", async (t) => {
+  const bytes = await fc.sample(fc.uint8Array({ minLength: 1, maxLength: 250, size: "max" }), {
     seed: 1,
     numRuns: 100,
   });
-  const random = [3, 65_536, 2 ** 32 - 1].flatMap((max) =>
-    fc.sample(fc.array(fc.integer({ min: 1, max }), { minLength: 1 }), { numRuns: 15 }),
-  );
+  const random = (
+    await Promise.all(
+      [3, 65_536, 2 ** 32 - 1].map((max) =>
+        fc.sample(fc.array(fc.integer({ min: 1, max }), { minLength: 1 }), { numRuns: 15 }),
+      ),
+    )
+  ).flat();
   const entries = [
     { servers: unequal, keys: [...nodeIds(50_000, "user:"), ...nodeIds(50_000, "é鍵😀")] },
     ...[...random.map(weighing), ...[24, 25, 47, 61, 100].map(equal), tied, tied.toReversed()].map(

@@ -89,8 +89,8 @@ for (const [name, [before, after]] of Object.entries(pairs)) {
   });
 }
 
-test("adding or removing nodes of a ring moves the least possible share, about K / N", (t) => {
-  fc.assert(
+test("adding or removing nodes of a ring moves the least possible share, about K / N", async (t) => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: 2, max: 12 }),
       fc.integer({ min: 1, max: 5 }),

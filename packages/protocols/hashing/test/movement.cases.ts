@@ -43,14 +43,14 @@ for (const { name, make, joinFactor, monotone } of subjects) {
   });
 }
 
-test("ring: after any changes, owners are those of a new ring of the same nodes", (t) => {
+test("ring: after any changes, owners are those of a new ring of the same nodes", async (t) => {
   const steps = fc.array(fc.record({ node: fc.nat(7), heavy: fc.boolean() }), { maxLength: 24 });
   const shapes = fc.record({
     virtualNodes: fc.constantFrom(1, 2, 3, 64, 1_000),
     arcs: fc.constantFrom(256, 2_048),
     weighted: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, shapes, (script, { weighted, ...options }) => {
       const ring = new HashRing([], options);
       for (const { node: number, heavy } of script) {
@@ -77,8 +77,8 @@ const minimalMovement: Record<string, () => Placement> = {
   anchor: () => new AnchorHash(nodeIds(20), { capacity: 50 }),
 };
 for (const [name, make] of Object.entries(minimalMovement)) {
-  test(`${name}: removing nodes in any order moves only their keys`, (t) => {
-    fc.assert(
+  test(`${name}: removing nodes in any order moves only their keys`, async (t) => {
+    await fc.assert(
       fc.property(fc.shuffledSubarray(nodeIds(20), { minLength: 1, maxLength: 8 }), (leaving) => {
         const placement = make();
         let before = ownersOf(placement);
@@ -168,14 +168,14 @@ test("skeleton: nodes whose ids have equal hashes share the last branch", (t) =>
   t.is(skeleton.owner("k"), "node-11");
 });
 
-test("jump: jumpHash returns what the paper's function returns", (t) => {
+test("jump: jumpHash returns what the paper's function returns", async (t) => {
   // Values of the published implementations.
   t.is(jumpHash(1, 1), 0);
   t.is(jumpHash(42, 57), 43);
   t.is(jumpHash(0xdead10cc, 1), 0);
   t.is(jumpHash(0xdead10cc, 666), 361);
   t.is(jumpHash(256, 1024), 520);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.maxSafeInteger(), fc.integer({ min: 1, max: 2 ** 31 - 1 }), (key, buckets) => {
       t.is(jumpHash(key, buckets), jumpByBigInt(BigInt(key), buckets));
     }),
@@ -215,8 +215,8 @@ test("jump: the last node takes the number of a removed one", (t) => {
   t.deepEqual(ownersOf(new JumpHash(["node-0", "node-4", "node-2", "node-3"])), ownersOf(jump));
 });
 
-test("anchor: a placement restored from JSON has the same owners, also after changes", (t) => {
-  fc.assert(
+test("anchor: a placement restored from JSON has the same owners, also after changes", async (t) => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(30), { maxLength: 60 }), (flips) => {
       const anchor = new AnchorHash(nodeIds(10), { capacity: 31 });
       for (const i of flips) {
@@ -235,8 +235,8 @@ test("anchor: a placement restored from JSON has the same owners, also after cha
   );
 });
 
-test("anchor: after any removals the remaining nodes have even shares", (t) => {
-  fc.assert(
+test("anchor: after any removals the remaining nodes have even shares", async (t) => {
+  await fc.assert(
     fc.property(fc.shuffledSubarray(nodeIds(8), { minLength: 4, maxLength: 6 }), (leaving) => {
       const anchor = new AnchorHash(nodeIds(8), { capacity: 8 });
       for (const id of leaving) anchor.remove(id);

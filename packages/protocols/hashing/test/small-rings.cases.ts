@@ -17,14 +17,14 @@ test("a small ring takes no memory for a table until it has served many lookups"
   t.true(small < 5 * arcs, `100 rings took ${small} bytes`);
 });
 
-test("a ring has the same owners before and after it builds its table", (t) => {
+test("a ring has the same owners before and after it builds its table", async (t) => {
   const arcs = 256;
   const node = fc.record({
     id: fc.constantFrom(..."abcdefghijkl"),
     weight: fc.constantFrom(1, 1, 1, 0.5, 7),
   });
   const hashes = Array.from({ length: arcs }, (_, arc) => arc * 2 ** 24);
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(node, { minLength: 1, maxLength: 20 }),
       fc.nat(20),

@@ -50,10 +50,10 @@ test("inclusion proofs are valid for every entry in trees of many sizes, and onl
   }
 });
 
-test("a proof with a changed bit, or a missing or additional hash, is invalid", (t) => {
+test("a proof with a changed bit, or a missing or additional hash, is invalid", async (t) => {
   const tree = treeOf(300);
   const cases = fc.tuple(fc.nat(298), fc.nat(298), fc.nat(31), fc.nat(7));
-  fc.assert(
+  await fc.assert(
     fc.property(cases, ([a, b, byte, bit]) => {
       const [from, to] = a < b ? [a + 1, b + 1] : [b + 1, a + 2];
       const proof = tree.consistency(from, to);

@@ -100,7 +100,7 @@ test("no malformed call stops a node or its stored schedules", async (t) => {
   );
   const names = await ask("n2", async ({ link, tasks }) => {
     const all = new Set();
-    for (const [method, argument] of fc.sample(calls, { numRuns: 150 }))
+    for (const [method, argument] of await fc.sample(calls, { numRuns: 150 }))
       all.add(
         await link.call(`tasks.${method}`, argument).then(
           () => "done",

@@ -22,11 +22,11 @@ test("the next round's proposer is the same as the next height's", (t) => {
   t.is([0, 1, 2, 3, 4, 5, 6, 7].map((round) => powers.proposer(round)).join(""), turns(powers, 8));
 });
 
-test("a quorum is more than two thirds, whatever the powers, and exact up to 2^50", (t) => {
+test("a quorum is more than two thirds, whatever the powers, and exact up to 2^50", async (t) => {
   t.false(set(1, 1, 1).isQuorum(2));
   t.true(set(1, 1, 1, 1).isQuorum(3));
   t.false(set(2 ** 49, 2 ** 48, 2 ** 48 - 2).isQuorum((2 / 3) * (2 ** 50 - 2) - 2 / 3));
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.integer({ min: 1, max: 2 ** 46 }), { minLength: 1, maxLength: 8 }),
       fc.nat(100),

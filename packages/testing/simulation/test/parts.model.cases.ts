@@ -7,7 +7,7 @@ import { SparseBytes } from "../src/disk/bytes.ts";
 import { calmDisk, Platter } from "../src/disk/platter.ts";
 import { EventQueue } from "../src/time/queue.ts";
 
-test("events leave the queue in the order of their times, without those that were cancelled", (t) => {
+test("events leave the queue in the order of their times, without those that were cancelled", async (t) => {
   const step = fc.oneof(
     {
       weight: 5,
@@ -20,7 +20,7 @@ test("events leave the queue in the order of their times, without those that wer
     { weight: 3, arbitrary: fc.record({ do: fc.constant("cancel"), nth: fc.nat(3), from: fc.nat(5) }) },
     { weight: 2, arbitrary: fc.record({ do: fc.constant("pop"), untilMs: fc.nat(60) }) },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 15, maxLength: 40 }), (steps) => {
       const queue = new EventQueue();
       let order = 0;
@@ -74,8 +74,8 @@ const change = fc.record({
   value: fc.constantFrom(0, 1, 2),
 });
 
-test("a file that stores only its used pages has the same bytes as a plain one", (t) => {
-  fc.assert(
+test("a file that stores only its used pages has the same bytes as a plain one", async (t) => {
+  await fc.assert(
     fc.property(
       fc.array(change, { minLength: 5, maxLength: 12 }),
       position,
@@ -104,7 +104,7 @@ test("a file that stores only its used pages has the same bytes as a plain one",
   );
 });
 
-test("a disk keeps what was synced before a power failure, and everything if only the process ends", (t) => {
+test("a disk keeps what was synced before a power failure, and everything if only the process ends", async (t) => {
   const situations = new Situations("a durable change", "a lost change", "restored");
   const write = change.filter((one) => one.do !== "clear");
   const sync = fc.constant({ do: "sync" });
@@ -113,7 +113,7 @@ test("a disk keeps what was synced before a power failure, and everything if onl
     fc.oneof(sync, fc.constantFrom({ do: "sync", isLate: true }, { do: "sync", fails: true })),
     fc.constantFrom({ do: "copy" }, { do: "restore" }, { do: "full" }),
   ];
-  fc.assert(
+  await fc.assert(
     fc.property(swarm(kinds, 40), fc.nat(), (steps, seed) => {
       const platter = new Platter(seededRandom(seed), calmDisk);
       const create = () => {

@@ -59,12 +59,12 @@ class Scene {
   }
 }
 
-test("a reader returns each entry once and in order, from memory or disk, and asks for nothing twice", (t) => {
+test("a reader returns each entry once and in order, from memory or disk, and asks for nothing twice", async (t) => {
   const step = fc.tuple(
     fc.constantFrom("append", "evict", "read", "read", "answer"),
     fc.integer({ min: 1, max: 300 }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
       const scene = new Scene();
       const found = [];

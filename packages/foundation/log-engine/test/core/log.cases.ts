@@ -25,8 +25,8 @@ const steps = fc.array(
   { maxLength: 12 },
 );
 
-test("a column returns the numbers that were pushed and not truncated or dropped", (t) => {
-  fc.assert(
+test("a column returns the numbers that were pushed and not truncated or dropped", async (t) => {
+  await fc.assert(
     fc.property(steps, (list) => {
       const column = new Column();
       let model: number[] = [];
@@ -91,8 +91,8 @@ const changes = swarm(
   30,
 );
 
-test("after any appends, truncations, compactions and evictions the log has every entry that it should", (t) => {
-  fc.assert(
+test("after any appends, truncations, compactions and evictions the log has every entry that it should", async (t) => {
+  await fc.assert(
     fc.property(changes, origins, (list, origin) => {
       let base = { index: origin, term: origin, time: origin };
       const log = new Log(base);

@@ -63,12 +63,12 @@ test("weights are known for both sides, and a missing weight is 0", (t) => {
   t.deepEqual([members.commitQuorum, members.outgoingCommitQuorum], [1, 2]);
 });
 
-test("after any changes, truncations and compactions, the history has the configuration of each index", (t) => {
+test("after any changes, truncations and compactions, the history has the configuration of each index", async (t) => {
   const step = fc.tuple(
     fc.constantFrom("add", "add", "truncate", "forget", "reset"),
     fc.integer({ min: 1, max: 9 }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 25 }), (steps) => {
       const at = (index) => new Members(index, { voters: [], outgoing: [], learners: [] });
       const history = new MembersHistory(at(0));

@@ -101,9 +101,9 @@ const anySteps = swarm(
   40,
 );
 
-test("a crash at any time leaves everything that was reported as durable", (t) => {
+test("a crash at any time leaves everything that was reported as durable", async (t) => {
   const situations = new Situations("truncate", "compact", "install", "change", "promise");
-  fc.assert(
+  await fc.assert(
     fc.property(anySteps, (steps) => {
       const disk = new Disk();
       disk.append(6);

@@ -178,9 +178,9 @@ for (const [text, values, index] of weighed)
     t.is(tally(quorum, new Map(others.slice(1).map((id) => [id, true]))), "pending");
   });
 
-test("any two weighted quorums have a voter in common", (t) => {
+test("any two weighted quorums have a voter in common", async (t) => {
   const voter = fc.record({ set: fc.nat(2), weight: fc.nat(3), one: fc.boolean(), other: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(voter, { minLength: 1, maxLength: 9 }), (voters) => {
       const drawn: Weights = new Map(voters.map(({ set, weight }, i) => [`${i}`, { set, weight }]));
       const areEnough = (side: "one" | "other"): boolean =>

@@ -89,9 +89,9 @@ test("a message reaches only its group, and a closed group can be opened again",
   t.is(shared.counters.unknown, 4);
 });
 
-test("a host knows which groups it shares with each peer, and when the first begins and the last ends", (t) => {
+test("a host knows which groups it shares with each peer, and when the first begins and the last ends", async (t) => {
   const peers = fc.subarray(["a", "b", "c"]);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(fc.constantFrom("g", "h", "i"), peers), { maxLength: 20 }), (changes) => {
       const groups = new PeerGroups();
       const model = new Map();

@@ -73,13 +73,13 @@ test("sets no timer for infinity, and removes cancelled wakes", (t) => {
   t.true(timer.size < 3_000, `${timer.size} wakes are kept`);
 });
 
-test("calls the wakes that share the timer in the order of a sorted list", (t) => {
+test("calls the wakes that share the timer in the order of a sorted list", async (t) => {
   const step = fc.oneof(
     fc.record({ do: fc.constant("wake" as const), after: fc.nat(50).filter((ms) => ms !== 1) }),
     fc.record({ do: fc.constant("cancel" as const), which: fc.nat(100) }),
     fc.record({ do: fc.constant("pass" as const), ms: fc.nat(30) }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 300 }), (steps) => {
       const clock = new HandClock();
       const timer = new SharedTimer(clock);

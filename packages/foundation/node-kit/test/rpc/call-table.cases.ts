@@ -12,8 +12,8 @@ const steps = fc.array(
   { maxLength: 1_000 },
 );
 
-test("a call stays in the table until it is removed, under an id of its own", (t) => {
-  fc.assert(
+test("a call stays in the table until it is removed, under an id of its own", async (t) => {
+  await fc.assert(
     fc.property(steps, fc.constantFrom(0, 0xffff_ff00), (plan, lastId) => {
       const table = new CallTable<{ readonly id: number }>(lastId);
       const model = new Map<number, { readonly id: number }>();

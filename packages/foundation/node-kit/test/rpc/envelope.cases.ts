@@ -18,8 +18,8 @@ const fields = fc.record({
   body: fc.string(),
 });
 
-test("the envelope written by hand is the one of the proto file", (t) => {
-  fc.assert(
+test("the envelope written by hand is the one of the proto file", async (t) => {
+  await fc.assert(
     fc.property(
       fc.constantFrom(...Object.values(Kind)),
       fields,

@@ -76,8 +76,8 @@ function same(one: Uint8Array, other: Uint8Array): boolean {
   return Buffer.compare(one, other) === 0;
 }
 
-test("writes the same bytes as the original writer", (t) => {
-  fc.assert(
+test("writes the same bytes as the original writer", async (t) => {
+  await fc.assert(
     fc.property(steps, (list) =>
       t.true(same(write(new FastWriter(1), list).finish(), write(new BinaryWriter(), list).finish())),
     ),
@@ -143,7 +143,7 @@ test("lent fields return to their places among other fields, at any depth", (t) 
   t.throws(() => withLentFields(frame, 0, frame.length, lent), { instanceOf: RangeError });
 });
 
-test("rejects the same values as the original writer", (t) => {
+test("rejects the same values as the original writer", async (t) => {
   const odd = fc.oneof(
     fc.double(),
     fc.constantFrom(
@@ -169,7 +169,7 @@ test("rejects the same values as the original writer", (t) => {
       return "refused";
     }
   };
-  fc.assert(
+  await fc.assert(
     fc.property(name, odd, (n, value) => {
       const step: Step = { name: n, value };
       t.is(outcome(new FastWriter(), step), outcome(new BinaryWriter(), step));
@@ -178,8 +178,8 @@ test("rejects the same values as the original writer", (t) => {
   );
 });
 
-test("finished frames do not change when more is written after them [slow]", (t) => {
-  fc.assert(
+test("finished frames do not change when more is written after them [slow]", async (t) => {
+  await fc.assert(
     fc.property(fc.array(steps, { maxLength: 10 }), (frames) => {
       const writer = new FastWriter(16);
       const cut = frames.map((list) => (write(writer, list) as FastWriter).cut());

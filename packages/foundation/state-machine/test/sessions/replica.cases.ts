@@ -158,7 +158,7 @@ test("snapshots include sessions, so a command that is repeated after a restore 
 
 test("a snapshot can be restored from chunks of any size", async (t) => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.integer({ min: 1, max: 9 }), { maxLength: 6 }),
       fc.integer({ min: 1, max: 40 }),
       async (values, size) => {
@@ -204,8 +204,8 @@ test("a state machine can receive a snapshot at once or in chunks", async (t) =>
   }
 });
 
-test("each command of a session is applied once, in whatever order and however often it arrives", (t) => {
-  fc.assert(
+test("each command of a session is applied once, in whatever order and however often it arrives", async (t) => {
+  await fc.assert(
     fc.property(
       fc
         .integer({ min: 1, max: 12 })
@@ -240,7 +240,7 @@ test("a snapshot that ends too early is refused", async (t) => {
   await t.throwsAsync(made.restore(short(), start), { instanceOf: SnapshotFormatError });
 });
 
-test("logged commands are decoded as they were, and invalid bytes only cause a CorruptionError", (t) => {
+test("logged commands are decoded as they were, and invalid bytes only cause a CorruptionError", async (t) => {
   const bytes = fc.uint8Array({ maxLength: 40 });
   const counter = fc.maxSafeNat();
   const command = fc.oneof(
@@ -255,8 +255,10 @@ test("logged commands are decoded as they were, and invalid bytes only cause a C
     fc.constant(open),
     fc.record({ kind: fc.constant("close" as const), session: counter }),
   );
-  fc.assert(fc.property(command, (value) => void t.deepEqual(decodeCommand(encodeCommand(value)), value)));
-  fc.assert(
+  await fc.assert(
+    fc.property(command, (value) => void t.deepEqual(decodeCommand(encodeCommand(value)), value)),
+  );
+  await fc.assert(
     fc.property(bytes, (garbage) => {
       try {
         decodeCommand(garbage);

@@ -3,8 +3,8 @@ import test from "ava";
 import * as fc from "fast-check";
 import { checksum } from "../../src/journal/checksum.ts";
 
-test("the checksum equals that of zlib for any length, offset and starting value", (t) => {
-  fc.assert(
+test("the checksum equals that of zlib for any length, offset and starting value", async (t) => {
+  await fc.assert(
     fc.property(
       fc.uint8Array({ minLength: 0, maxLength: 600 }),
       fc.nat(20),

@@ -341,7 +341,7 @@ const settings = fc
 
 test("a journal keeps its promises under any mix of calls, faults and restarts", async (t) => {
   await fc.assert(
-    fc.asyncProperty(settings, steps, fc.nat(), async (chosen, plan, seed) => {
+    fc.property(settings, steps, fc.nat(), async (chosen, plan, seed) => {
       const world = new World(chosen, seed);
       const base = chosen.origin - (chosen.origin % 4_096);
       await world.disk.createFolder("journal");

@@ -21,7 +21,7 @@ test("reading from the position of any append returns all later records, in piec
     maxLength: 20,
   });
   await fc.assert(
-    fc.asyncProperty(appends, fc.integer({ min: 1, max: 20_000 }), async (sizes, bytesMax) => {
+    fc.property(appends, fc.integer({ min: 1, max: 20_000 }), async (sizes, bytesMax) => {
       const { journal } = await openNumbered(memoryDisk(), { segmentBytes: 12_288, recordBytesMax: 3_000 });
       const begins: { readonly position: number; readonly number: number }[] = [];
       let next = 0;

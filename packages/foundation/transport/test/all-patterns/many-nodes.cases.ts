@@ -38,7 +38,7 @@ const step = fc.oneof(
 
 test("each subscription gets the messages of its publisher and prefix, whatever other subscriptions begin and end", async (t) => {
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 25, maxLength: 40 }), async (steps) => {
+    fc.property(fc.array(step, { minLength: 25, maxLength: 40 }), async (steps) => {
       const { clock, nodes, close } = open(t, ["a", "b", "c", "d"]);
       const topics = Object.fromEntries(
         Object.entries(nodes).map(([id, transport]) => [id, createTopics({ transport, clock }, text)]),

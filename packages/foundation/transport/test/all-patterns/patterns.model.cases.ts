@@ -41,7 +41,7 @@ test("each call ends in time with its own answer, and a method that is served on
   const rare = fc.oneof(step("abort", { which }), step("restart", { who }), step("overtake", { who }));
   const steps = swarm([call, call, flow, flow, time, fault, step("finish", { which }), rare], 60);
   const limits = fc.record({ callsMax: small(6), servingMax: small(6), timeoutMs: fc.constant(700) });
-  const property = fc.asyncProperty(steps, limits, origins, async (plan, options, origin) => {
+  const property = fc.property(steps, limits, origins, async (plan, options, origin) => {
     const network = new HandNetwork(origin);
     const { clock } = network;
     const nodes = Object.fromEntries(["a", "b", "s"].map((id) => [id, createRpc(network.host(id), options)]));
@@ -205,7 +205,7 @@ test("a reader gets each byte once and in order, at any pace, and a stream leave
     resumesMax: fc.constantFrom(1, 2, 5),
     outgoingMax: fc.constantFrom(2, 64, 64),
   });
-  const property = fc.asyncProperty(
+  const property = fc.property(
     steps,
     limits,
     origins,
@@ -331,7 +331,7 @@ test("each task ends, runs at most attemptsMax times, and counts as done only if
     credit: small(3),
     leaseMs: fc.constant(300),
   });
-  const property = fc.asyncProperty(steps, limits, origins, async (plan, options, origin) => {
+  const property = fc.property(steps, limits, origins, async (plan, options, origin) => {
     const network = new HandNetwork(origin);
     const [tasks, running] = [[], []];
     const handler = (id) => async (number, from) => {

@@ -43,7 +43,7 @@ test("messages of a lane arrive once and in order, and are lost only with a conn
     ...["a full outbox", "a lost message", "a late frame is rejected", "a link comes back"],
     ...["a process waits for its predecessor", "a peer has moved"],
   );
-  const property = fc.asyncProperty(steps, limits, origins, async (plan, options, origin) => {
+  const property = fc.property(steps, limits, origins, async (plan, options, origin) => {
     const sockets = new HandSockets();
     sockets.clock.pass(origin);
     const other = { a: "b", b: "a" };

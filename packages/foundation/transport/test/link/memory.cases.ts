@@ -68,7 +68,7 @@ test("memory is reused once the peer has its content", (t) => {
   t.true(line.buffers.size < 10, `${line.buffers.size} buffers`);
 });
 
-test("no frame changes before the peer has received it, even if connections break", (t) => {
+test("no frame changes before the peer has received it, even if connections break", async (t) => {
   const sent = fc.record({
     count: fc.integer({ min: 1, max: 60 }),
     length: fc.constantFrom(1_000, 30_000, 50_000),
@@ -78,7 +78,7 @@ test("no frame changes before the peer has received it, even if connections brea
     { weight: 4, arbitrary: fc.constant("answer" as const) },
     { weight: 1, arbitrary: fc.constant("break" as const) },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 10, maxLength: 20 }), (steps) => {
       const line = new Line();
       for (const one of steps) {

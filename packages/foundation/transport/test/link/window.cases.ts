@@ -69,7 +69,7 @@ test("a quiet link keeps sending if a heartbeat's answer comes late during a bur
   t.deepEqual([window.bytes, window.open], [0, true]);
 });
 
-test("whatever the timing, links that have delivered everything are open", (t) => {
+test("whatever the timing, links that have delivered everything are open", async (t) => {
   const step = fc.record({
     link: fc.nat(1),
     afterMs: fc.constantFrom(0, 1, 30, 300, 6_000),
@@ -92,7 +92,7 @@ test("whatever the timing, links that have delivered everything are open", (t) =
     });
   };
   const steps = fc.array(step, { maxLength: 100, size: "max" });
-  t.notThrows(() => fc.assert(fc.property(steps, staysOpen), { numRuns: 300 }));
+  await t.notThrowsAsync(fc.assert(fc.property(steps, staysOpen), { numRuns: 300 }));
 });
 
 test("a link whose route has become longer while it was idle keeps a wide window under load", (t) => {

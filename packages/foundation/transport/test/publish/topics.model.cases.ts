@@ -27,7 +27,7 @@ function open(ids, options, origin = 0) {
   return { network, clock: network.clock, start, flow, listen, ...nodes };
 }
 
-test("a subscriber gets each message that arrives in order, and learns how many it has missed", (t) => {
+test("a subscriber gets each message that arrives in order, and learns how many it has missed", async (t) => {
   const situations = new Situations("a gap", "a late message", "a new sequence below the old one");
   const property = fc.property(steps, origins, (plan, origin) => {
     const { network, clock, start, flow, s, ...nodes } = open("ps", {}, origin);
@@ -87,7 +87,7 @@ test("a subscriber gets each message that arrives in order, and learns how many 
     for (const node of [nodes.p, s]) node[Symbol.dispose]();
     assert.equal(clock.waiting, 0);
   });
-  fc.assert(property, { numRuns: 60 });
+  await fc.assert(property, { numRuns: 60 });
   t.deepEqual(situations.missed, []);
 });
 

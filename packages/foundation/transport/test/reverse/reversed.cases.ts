@@ -230,7 +230,7 @@ test("a reversed connection must come from the node that was dialed", async (t) 
 test("messages keep their order and arrive at most once while a firewall comes and goes", async (t) => {
   const step = fc.tuple(fc.constantFrom("firewall", "cut", "hold", "free", "wait"), fc.nat(11));
   let returns = 0;
-  const property = fc.asyncProperty(fc.array(step, { minLength: 15, maxLength: 30 }), async (steps) => {
+  const property = fc.property(fc.array(step, { minLength: 15, maxLength: 30 }), async (steps) => {
     const { net, a, b } = await start({ advertise: undefined });
     net.dropping.add(a.address);
     let [sent, wasReversed] = [0, false];

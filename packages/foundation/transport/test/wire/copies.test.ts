@@ -81,8 +81,8 @@ const plain = ({ name, leaf, inner }: Tree): unknown => ({
 });
 
 for (const lend of [false, true])
-  test(`every message arrives as it was sent${lend ? ", with what was lent in its place" : ""}`, (t) => {
-    fc.assert(
+  test(`every message arrives as it was sent${lend ? ", with what was lent in its place" : ""}`, async (t) => {
+    await fc.assert(
       fc.property(fc.array(tree, { maxLength: 5 }), (messages) => {
         const { carry, counters } = channelOver(trees, { lend });
         t.deepEqual(carry(...messages).map(plain), messages.map(plain));

@@ -53,12 +53,12 @@ const mutation: fc.Arbitrary<Mutation> = fc.record({
   value: fc.oneof(fc.nat(300), fc.integer({ min: 0, max: 0xffff_ffff })),
 });
 
-test("mutated frames are delivered in part or counted, and never throw", (t) => {
+test("mutated frames are delivered in part or counted, and never throw", async (t) => {
   const { counters, channels, heard } = listening();
   const originals = [[], ["a"], ["hello", "world"], ["x".repeat(200), "", "é€"]]
     .slice(1)
     .map((m) => frame(m));
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom(...originals),
       fc.array(mutation, { minLength: 1, maxLength: 6 }),
@@ -75,9 +75,9 @@ test("mutated frames are delivered in part or counted, and never throw", (t) => 
   t.is(heard.length, 2, "and the decoder still works");
 });
 
-test("arbitrary bytes are counted as malformed", (t) => {
+test("arbitrary bytes are counted as malformed", async (t) => {
   const { counters, channels, heard } = listening();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 100 }), (bytes) => {
       channels.deliver("peer", bytes);
     }),

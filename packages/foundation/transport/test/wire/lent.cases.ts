@@ -52,8 +52,8 @@ function listening() {
 const lengths = fc.oneof(fc.nat(300), fc.integer({ min: lentBytesMin - 2, max: lentBytesMin + 2 }));
 const messages = fc.array(fc.array(lengths, { maxLength: 4 }), { maxLength: 8 });
 
-test("lent bytes arrive in their place, and are not copied", (t) => {
-  fc.assert(
+test("lent bytes arrive in their place, and are not copied", async (t) => {
+  await fc.assert(
     fc.property(messages, (plan) => {
       const sent = plan.map((some) => some.map((length) => new Uint8Array(length).fill(length)));
       const { channels, counters, heard } = listening();
@@ -199,14 +199,14 @@ test("invalid tables and unexpected parts are counted, and at most end the frame
   }
 });
 
-test("mutated frames that lend are delivered in part or counted, and never throw", (t) => {
+test("mutated frames that lend are delivered in part or counted, and never throw", async (t) => {
   const { channels, counters, heard } = listening();
   const [frame] = packed([
     [new Uint8Array(3), new Uint8Array(20 * kib)],
     [new Uint8Array(17 * kib), new Uint8Array(18 * kib)],
   ]) as [SealedFrame];
   const change = fc.record({ at: fc.nat(), value: fc.oneof(fc.nat(255), fc.constant(0x80)) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { minLength: 1, maxLength: 4 }), fc.nat(4), (changes, parts) => {
       const mutated = Buffer.from(frame.bytes);
       for (const { at, value } of changes) mutated[at % mutated.length] = value;

@@ -32,7 +32,7 @@ const steps = fc.array(fc.oneof(push, push, take, take, fc.constant({ restarts: 
   maxLength: 40,
 });
 
-test("each stream arrives intact and in order, however it is cut, interleaved and restarted", (t) => {
+test("each stream arrives intact and in order, however it is cut, interleaved and restarted", async (t) => {
   const situations = new Situations("two unfinished records", "a restart in a record", "a reused buffer");
   const property = fc.property(steps, (plan) => {
     const [outbox, counters] = [new Outbox(outboxLimits({ outboxBytesMax: 2 ** 26 })), new Counters()];
@@ -82,7 +82,10 @@ test("each stream arrives intact and in order, however it is cut, interleaved an
     t.deepEqual(countsOf([outbox, assembly], lasting), {});
   });
   const long = { channel: 0, way: 0, length: 60_000, count: 30 };
-  fc.assert(property, { numRuns: depth(25), examples: [[[long]], [[long, { ...long, way: 2, count: 20 }]]] });
+  await fc.assert(property, {
+    numRuns: depth(25),
+    examples: [[[long]], [[long, { ...long, way: 2, count: 20 }]]],
+  });
   t.deepEqual(isShort ? [] : situations.missed, []);
 });
 

@@ -22,9 +22,9 @@ function encode(flags: number, body: Uint8Array): Buffer {
   return frame;
 }
 
-test("ZMTP frames are the same however the stream is split", (t) => {
+test("ZMTP frames are the same however the stream is split", async (t) => {
   const frame = fc.tuple(fc.constantFrom(0, more, command), fc.constantFrom(0, 1, 255, 256, 700));
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(frame, { minLength: 1, maxLength: 12 }),
       fc.integer({ min: 1, max: 300 }),

@@ -31,7 +31,7 @@ test("assign: copies every kind of part, and writes nothing for an equal value",
   t.is(copy!.takeUpdate(), undefined);
 });
 
-test("assign: turns any value into any other, on all replicas, as one undo step", (t) => {
+test("assign: turns any value into any other, on all replicas, as one undo step", async (t) => {
   const item = map({ what: text(), done: schema.disableWinsFlag(), due: lwwRegister() });
   const content = map({
     body: schema.richText({ link: "none" }),
@@ -75,7 +75,7 @@ test("assign: turns any value into any other, on all replicas, as one undo step"
         body: body.flatMap(({ insert, attributes }) => [...insert].map((one) => [one, attributes])),
       }),
     );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(values, { minLength: 3, maxLength: 3 }), (all) => {
       const [ann, bob] = ["ann", "bob"].map((replica) => createDocument(content, { replica }));
       const undo = ann!.trackUndo();

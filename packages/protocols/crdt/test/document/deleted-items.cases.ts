@@ -107,11 +107,11 @@ function deletedAfter(edits: readonly (readonly [number, number, number])[], his
   return last;
 }
 
-test("deleted items stay encoded only if the decoder accepts them and finds them empty", (t) => {
+test("deleted items stay encoded only if the decoder accepts them and finds them empty", async (t) => {
   const edits = fc.array(fc.tuple(fc.nat(2), fc.nat(7), fc.nat(20)), { minLength: 3, maxLength: 12 });
   const offsets = [1, -1, 2, -2, 4, -4];
   const counts = { intact: 0, altered: 0, refused: 0 };
-  for (const [round, steps] of fc.sample(edits, { numRuns: depth(40), seed: 1 }).entries()) {
+  for (const [round, steps] of (await fc.sample(edits, { numRuns: depth(40), seed: 1 })).entries()) {
     const options = { replica: "z", history: round % 2 === 1 };
     const deleted = new DeletedParts(options);
     const bytes = deletedAfter(steps, options.history).encode({ history: options.history });

@@ -6,8 +6,8 @@ import { DocumentWorld, documentSteps, nested } from "../support/document-world.
 
 const { map, record, text, counter, enableWinsFlag } = schema;
 
-test("nested documents always match the model under concurrent edits and removals", (t) => {
-  fc.assert(
+test("nested documents always match the model under concurrent edits and removals", async (t) => {
+  await fc.assert(
     fc.property(documentSteps(3, 60), (script) => {
       const world = new DocumentWorld(3);
       for (const step of script) {

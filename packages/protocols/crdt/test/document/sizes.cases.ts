@@ -40,7 +40,7 @@ const edits = {
   delete: ({ tags, banned, once }, key) => [tags, banned, once].map((set) => set.delete(key)),
 };
 
-test("sizes agree with a full count through merges, undo, loads, resets and discarded history", (t) => {
+test("sizes agree with a full count through merges, undo, loads, resets and discarded history", async (t) => {
   const step = fc.record({
     who: fc.nat(1),
     what: fc.constantFrom(
@@ -58,7 +58,7 @@ test("sizes agree with a full count through merges, undo, loads, resets and disc
     key: fc.constantFrom("x", "x", "y"),
     reads: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60, size: "max" }), fc.boolean(), (steps, keepsDeltas) => {
       const options = (replica) => ({ replica, members, ...(keepsDeltas ? {} : { historyBytesMax: 1 }) });
       const both = members.map((replica) => createDocument(content, options(replica)));

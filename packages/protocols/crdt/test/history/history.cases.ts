@@ -94,12 +94,12 @@ test("a difference has whole words, formats, list items, keys and registers", (t
   t.deepEqual(difference({ content, version }, { content }), []);
 });
 
-test("the pieces of a difference contain both texts", (t) => {
+test("the pieces of a difference contain both texts", async (t) => {
   const words = fc.string({
     unit: fc.constantFrom("a", "b", " ", "\n", "😀", "\u0301", "語"),
     maxLength: 30,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(words, words, (before, after) => {
       const content = createText({ replica: "a", history: true });
       content.update(before);
@@ -128,8 +128,8 @@ test("a restore keeps concurrent edits, and leaves parts that cannot go back", (
   t.is(ann.value().title, `${value.title}!`);
 });
 
-test("erasing the history at any time changes no content, and later versions can be read and restored", (t) => {
-  fc.assert(
+test("erasing the history at any time changes no content, and later versions can be read and restored", async (t) => {
+  await fc.assert(
     fc.property(documentSteps(3, 60), fc.nat(), (script, when) => {
       fc.pre(script.length > 0);
       const world = new DocumentWorld(3, false, true);

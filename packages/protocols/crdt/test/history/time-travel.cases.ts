@@ -50,8 +50,8 @@ function played(
   return { body, cards };
 }
 
-test("every version of a nested document can be read again on all replicas, also after storing", (t) => {
-  fc.assert(
+test("every version of a nested document can be read again on all replicas, also after storing", async (t) => {
+  await fc.assert(
     fc.property(documentSteps(3, 60), (script) => {
       const world = new DocumentWorld(3, false, true);
       const seen: (readonly [DocumentVersion, ValueOf<typeof nested>])[] = [];
@@ -74,8 +74,8 @@ test("every version of a nested document can be read again on all replicas, also
   );
 });
 
-test("the changes between two versions contain exactly the differences", (t) => {
-  fc.assert(
+test("the changes between two versions contain exactly the differences", async (t) => {
+  await fc.assert(
     fc.property(documentSteps(2, 40), fc.nat(), fc.nat(), (script, x, y) => {
       const world = new DocumentWorld(2, false, true);
       const [document] = world.documents;
@@ -110,8 +110,8 @@ test("the changes between two versions contain exactly the differences", (t) => 
   );
 });
 
-test("the changes of rich texts and movable lists lead from any version to any other one [slow]", (t) => {
-  fc.assert(
+test("the changes of rich texts and movable lists lead from any version to any other one [slow]", async (t) => {
+  await fc.assert(
     fc.property(
       partSteps(40, "sync", "sync"),
       fc.array(fc.nat(), { minLength: 8, maxLength: 8 }),

@@ -39,17 +39,17 @@ function trueOrder(a: ReadonlySet<number>, b: ReadonlySet<number>): Ordering {
   return all === b.size ? "before" : "concurrent";
 }
 
-function checkOrder<Version>(
+async function checkOrder<Version>(
   t: ExecutionContext,
   order: (a: Version, b: Version) => Ordering,
   run: (history: History) => Moment<Version>[],
-): void {
+): Promise<void> {
   const reached = new Set<Ordering>();
   const agree = ([a, inA]: Moment<Version>, [b, inB]: Moment<Version>): boolean => {
     reached.add(trueOrder(inA, inB));
     return order(a, b) === trueOrder(inA, inB);
   };
-  fc.assert(
+  await fc.assert(
     fc.property(histories, (history) => run(history).every((a, _, all) => all.every((b) => agree(a, b)))),
     { numRuns: depth(20) },
   );
@@ -67,8 +67,8 @@ function versions<Replica extends Versioned<CrdtVersion>>(
   create: (who: number) => Replica,
   change: (replica: Replica, n: number) => unknown,
 ): void {
-  test(`compare: the versions of a ${name} have the order of their changes`, (t) => {
-    checkOrder<CrdtVersion>(
+  test(`compare: the versions of a ${name} have the order of their changes`, async (t) => {
+    await checkOrder<CrdtVersion>(
       t,
       (a, b) => compare(a, b),
       (history) => {
@@ -124,8 +124,8 @@ function states<State>(
   change: (state: State, replica: string, name: string) => State,
   cumulative = false,
 ): void {
-  test(`compare: the states of ${type.name} have the order of their deltas`, (t) => {
-    checkOrder<StateVersion>(t, compare, (history) => {
+  test(`compare: the states of ${type.name} have the order of their deltas`, async (t) => {
+    await checkOrder<StateVersion>(t, compare, (history) => {
       const replicas = [0, 1, 2].map(() => ({
         state: type.bottom(),
         own: [] as number[],

@@ -121,10 +121,10 @@ function check<Store>(type: CausalType<Store>, add: Change<Store>, remove: Chang
     t.is(visits >= size / 2, type.name !== strict.name, "a removal without its name scans");
   });
 
-  test(`${type.name}: a large state loses exactly the events that a full comparison finds`, (t) => {
+  test(`${type.name}: a large state loses exactly the events that a full comparison finds`, async (t) => {
     const start = filled(type, add, 200);
     const step = fc.record({ who: fc.nat(1), what: fc.nat(5), a: fc.nat(999), b: fc.nat(999) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 30, maxLength: 40 }), (steps) => {
         const states = [copy(type, start), copy(type, start)];
         const sent: Uint8Array[] = [];

@@ -39,8 +39,8 @@ const history = fc.array(
 );
 
 function laws<State>(type: Lattice<State>, ...mutators: readonly Mutator<State>[]): void {
-  test(`${type.name}: the laws hold on the states and the deltas of a history`, (t) => {
-    fc.assert(
+  test(`${type.name}: the laws hold on the states and the deltas of a history`, async (t) => {
+    await fc.assert(
       fc.property(history, (steps) => {
         const states = [0, 1, 2].map(() => type.bottom());
         const deltas: State[] = [];

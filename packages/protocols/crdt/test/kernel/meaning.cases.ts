@@ -32,8 +32,8 @@ const steps = fc.array(
 const set = orSet(text);
 const strict = removeWinsSet(text);
 
-test("or-set and remove-wins set always match the model", (t) => {
-  fc.assert(
+test("or-set and remove-wins set always match the model", async (t) => {
+  await fc.assert(
     fc.property(steps, (script) => {
       const model = new ObservedModel(3);
       const sets = [0, 1, 2].map(() => set.bottom());
@@ -60,8 +60,8 @@ test("or-set and remove-wins set always match the model", (t) => {
   );
 });
 
-test("flags always match the model", (t) => {
-  fc.assert(
+test("flags always match the model", async (t) => {
+  await fc.assert(
     fc.property(steps, (script) => {
       const model = new ObservedModel(3);
       const mirror = new ObservedModel(3);
@@ -87,12 +87,12 @@ test("flags always match the model", (t) => {
   );
 });
 
-test("counters contain the sum of all additions", (t) => {
+test("counters contain the sum of all additions", async (t) => {
   const counts = fc.array(
     fc.record({ who: fc.nat(2), by: fc.integer({ min: -9, max: 9 }), from: fc.nat(2) }),
     { maxLength: 30 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(counts, (script) => {
       const grows = [0, 1, 2].map(() => gCounter.bottom());
       const swings = [0, 1, 2].map(() => pnCounter.bottom());
@@ -121,7 +121,7 @@ test("counters contain the sum of all additions", (t) => {
   );
 });
 
-test("a bounded counter never falls below zero under concurrent decrements", (t) => {
+test("a bounded counter never falls below zero under concurrent decrements", async (t) => {
   const script = fc.array(
     fc.record({
       who: fc.nat(2),
@@ -131,7 +131,7 @@ test("a bounded counter never falls below zero under concurrent decrements", (t)
     }),
     { maxLength: 50 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(script, (moves) => {
       const states = [0, 1, 2].map(() => boundedCounter.bottom());
       let truth = 0;

@@ -26,8 +26,8 @@ const history = fc.array(
 );
 
 function since<Store>(type: CausalType<Store>, ...mutators: readonly Mutator<Store>[]): void {
-  test(`${type.name}: the changes since a context have the same effect as the whole state`, (t) => {
-    fc.assert(
+  test(`${type.name}: the changes since a context have the same effect as the whole state`, async (t) => {
+    await fc.assert(
       fc.property(history, (steps) => {
         const states = [0, 1, 2].map(() => type.bottom());
         for (const { who, from, what, n, sync } of steps)

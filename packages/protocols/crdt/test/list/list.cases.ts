@@ -13,8 +13,8 @@ const script = fc.array(
   { maxLength: 40 },
 );
 
-test("replicas of a list converge, keep their own insertions in order, and survive encoding [slow]", (t) => {
-  fc.assert(
+test("replicas of a list converge, keep their own insertions in order, and survive encoding [slow]", async (t) => {
+  await fc.assert(
     fc.property(script, (steps) => {
       const lists = ["a", "b", "c"].map((replica) => createList(json, { replica }));
       for (const { who, at, what, n } of steps) {
@@ -65,8 +65,8 @@ test("a cursor in a list keeps its position", (t) => {
   t.is(list.indexOf(cursor), 2);
 });
 
-test("a list supports events, time travel and undo", (t) => {
-  fc.assert(
+test("a list supports events, time travel and undo", async (t) => {
+  await fc.assert(
     fc.property(script, (steps) => {
       const [list, other] = ["a", "b"].map((replica) => createList(json, { replica, history: true }));
       const undo = list!.trackUndo();

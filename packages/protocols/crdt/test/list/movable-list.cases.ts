@@ -56,8 +56,8 @@ function run(list: MovableList<number>, { do: what, at, to }: Step, model?: Mova
   }
 }
 
-test("every replica always matches the paper's registers", (t) => {
-  fc.assert(
+test("every replica always matches the paper's registers", async (t) => {
+  await fc.assert(
     fc.property(script(3), (steps) => {
       const ids = ["a", "b", "c"];
       const lists = ids.map((replica) => createMovableList(integer, { replica }));
@@ -100,8 +100,8 @@ test("every replica always matches the paper's registers", (t) => {
   );
 });
 
-test("a list with history returns the content at any version and the steps between any two", (t) => {
-  fc.assert(
+test("a list with history returns the content at any version and the steps between any two", async (t) => {
+  await fc.assert(
     fc.property(script(2), (steps) => {
       const lists = ["a", "b"].map((replica) => createMovableList(integer, { replica, history: true }));
       const seen: (readonly [Version, number[]])[] = [];
@@ -149,8 +149,8 @@ test("a list with history can be opened without it, alone and in a document", (t
   }
 });
 
-test("reordered, duplicated and separate updates result in the same list", (t) => {
-  fc.assert(
+test("reordered, duplicated and separate updates result in the same list", async (t) => {
+  await fc.assert(
     fc.property(script(3), fc.array(fc.nat(), { minLength: 20, maxLength: 20 }), (steps, order) => {
       const lists = ["a", "b", "c"].map((replica) => createMovableList(integer, { replica }));
       const updates: Uint8Array[] = [];
@@ -215,8 +215,8 @@ test("a removal wins over a concurrent move, and the content is erased", (t) => 
   }
 });
 
-test("undo and redo work for moves, values, insertions and removals", (t) => {
-  fc.assert(
+test("undo and redo work for moves, values, insertions and removals", async (t) => {
+  await fc.assert(
     fc.property(script(1), (steps) => {
       const list = createMovableList(integer, { replica: "a" });
       const undo = list.trackUndo();

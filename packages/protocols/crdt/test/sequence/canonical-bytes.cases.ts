@@ -70,8 +70,8 @@ function kind<Sequence extends Replicated & { readonly length: number }>(
     return all;
   };
 
-  test(`${name}: replicas with the same operations have the same bytes, also after decoding`, (t) => {
-    fc.assert(
+  test(`${name}: replicas with the same operations have the same bytes, also after decoding`, async (t) => {
+    await fc.assert(
       fc.property(sessions, fc.boolean(), (edits, history) => {
         const [first, other] = replicas(edits, history);
         for (const kept of [false, true]) {
@@ -85,8 +85,8 @@ function kind<Sequence extends Replicated & { readonly length: number }>(
     );
   });
 
-  test(`${name}: decoding without history gives the same bytes as never having kept it`, (t) => {
-    fc.assert(
+  test(`${name}: decoding without history gives the same bytes as never having kept it`, async (t) => {
+    await fc.assert(
       fc.property(sessions, (edits) => {
         const keeps = replicas(edits, true)[0]!;
         const plain = create({ replica: "d", history: false });

@@ -189,8 +189,8 @@ function run(
   for (const look of alone.looks.keys()) t.deepEqual(alone.looks[look]!(1), followed.looks[look]!(1));
 }
 
-test("reads always see all earlier edits", (t) => {
-  fc.assert(
+test("reads always see all earlier edits", async (t) => {
+  await fc.assert(
     fc.property(fc.array(keys(letters), { maxLength: 40 }), fc.boolean(), (script, history) =>
       run(t, script, history, [new Modelled("m"), new Modelled("p")]),
     ),
@@ -198,8 +198,8 @@ test("reads always see all earlier edits", (t) => {
   );
 });
 
-test("reads always see all earlier edits, with undo and surrogate pairs", (t) => {
-  fc.assert(
+test("reads always see all earlier edits, with undo and surrogate pairs", async (t) => {
+  await fc.assert(
     fc.property(fc.array(keys(pairs), { maxLength: 40 }), fc.boolean(), (script, history) =>
       run(t, script, history, []),
     ),
@@ -207,7 +207,7 @@ test("reads always see all earlier edits, with undo and surrogate pairs", (t) =>
   );
 });
 
-test("text typed between marks and next to removed text has the same formatting as with a listener", (t) => {
+test("text typed between marks and next to removed text has the same formatting as with a listener", async (t) => {
   const format = fc.record({
     key: fc.constant("format" as const),
     length: fc.integer({ min: 1, max: 6 }),
@@ -218,7 +218,7 @@ test("text typed between marks and next to removed text has the same formatting 
     fc.oneof({ weight: 7, arbitrary: keys(letters) }, { weight: 1, arbitrary: format }),
     { maxLength: 60 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(script, (pressed) => {
       const texts = [0, 1].map(() => createRichText({ replica: "m", marks: { link: "none" } }));
       const [alone, followed] = texts as [RichText, RichText];

@@ -39,7 +39,7 @@ function bytesOf(length: number, salt = 0): Uint8Array {
 
 test("messages of any length arrive completely and once over a channel that loses, duplicates and reorders", async (t) => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.nat(1_000_000),
       fc.constantFrom(0, 1, 99, 100, 101, 200, 3_200, 3_201, 3_300, 20_000),
       fc.constantFrom(0, 0.1, 0.4),
@@ -243,7 +243,7 @@ test("after a pause, a process does not consider its peers silent", (t) => {
   t.true(said.length < 40);
 });
 
-test("invalid frames are counted and never result in a message", (t) => {
+test("invalid frames are counted and never result in a message", async (t) => {
   const { messages, hear, hearFrame, received, said } = alone();
   const good = encodeFrame(part(3, 1_000, 100, 9));
   for (let length = 0; length < good.length; length++) hear(good.subarray(0, length));
@@ -251,7 +251,7 @@ test("invalid frames are counted and never result in a message", (t) => {
   hear(Uint8Array.of(...good, 0));
   const malformed = messages.metrics().malformed!;
   t.true(malformed >= good.length);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
       // Except whole messages, which may contain anything.
       if (bytes[0] !== 0xd0) hear(bytes);

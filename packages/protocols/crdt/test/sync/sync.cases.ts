@@ -65,8 +65,8 @@ const step = fc.record({
   what: fc.constantFrom("add", "remove", "offer", "deliver", "deliver", "double", "lose", "offer", "restart"),
 });
 
-test("replicas converge by deltas over a faulty network, and after restarts with or without their state [slow]", (t) => {
-  fc.assert(
+test("replicas converge by deltas over a faulty network, and after restarts with or without their state [slow]", async (t) => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), fc.constantFrom(2, 1024), (script, deltasMax) => {
       const network = new Network(deltasMax);
       const incarnations = new Map(names.map((name) => [name, 1]));

@@ -64,8 +64,8 @@ function run(text: RichText, step: Step, model?: RichTextModel): void {
 const spread = (runs: readonly FormattedText[]): FormattedText[] =>
   runs.flatMap(({ insert, attributes }) => [...insert].map((letter) => ({ insert: letter, attributes })));
 
-test("every replica always matches the paper's model, and so do events", (t) => {
-  fc.assert(
+test("every replica always matches the paper's model, and so do events", async (t) => {
+  await fc.assert(
     fc.property(script(3), (steps) => {
       const ids = ["a", "b", "c"];
       const texts = ids.map((replica) => createRichText({ replica, marks }));
@@ -111,8 +111,8 @@ test("every replica always matches the paper's model, and so do events", (t) => 
   );
 });
 
-test("reordered, duplicated and separate updates result in the same text", (t) => {
-  fc.assert(
+test("reordered, duplicated and separate updates result in the same text", async (t) => {
+  await fc.assert(
     fc.property(script(3), fc.array(fc.nat(), { minLength: 20, maxLength: 20 }), (steps, order) => {
       const texts = ["a", "b", "c"].map((replica) => createRichText({ replica, marks }));
       const updates: Uint8Array[] = [];
@@ -155,8 +155,8 @@ test("a mark on text of an unknown writer waits for that text", (t) => {
   t.deepEqual(cleo!.encode(), ann!.encode());
 });
 
-test("undo and redo restore text and marks", (t) => {
-  fc.assert(
+test("undo and redo restore text and marks", async (t) => {
+  await fc.assert(
     fc.property(script(1), (steps) => {
       const text = createRichText({ replica: "a", marks });
       const undo = text.trackUndo();
@@ -323,9 +323,9 @@ test("invalid arguments are rejected and change nothing", (t) => {
   t.is(text.at(text.version()), "abc");
 });
 
-test("a text with hundreds of marks has the same formatting with and without a listener", (t) => {
+test("a text with hundreds of marks has the same formatting with and without a listener", async (t) => {
   const edits = fc.array(fc.tuple(fc.nat(3), fc.nat(), fc.nat(6)), { minLength: 600, maxLength: 600 });
-  fc.assert(
+  await fc.assert(
     fc.property(edits, (script) => {
       const [watched, plain] = [0, 1].map(() => createRichText({ replica: "a", marks })) as [
         RichText,

@@ -45,7 +45,7 @@ test("update: words are replaced as a whole, and typing writes only the new lett
   ]);
 });
 
-test("update: gives the new text, and cuts no grapheme", (t) => {
+test("update: gives the new text, and cuts no grapheme", async (t) => {
   const pieces = [
     "a",
     "b",
@@ -69,7 +69,7 @@ test("update: gives the new text, and cuts no grapheme", (t) => {
   const segmenter = new Intl.Segmenter("en");
   const bordersOf = (text: string) =>
     new Set([...[...segmenter.segment(text)].map(({ index }) => index), text.length]);
-  fc.assert(
+  await fc.assert(
     fc.property(texts, texts, texts, texts, (head, one, other, tail) => {
       const [before, after] = [head + one + tail, head + other + tail];
       const text = createText({ replica: "a" });
@@ -85,9 +85,9 @@ test("update: gives the new text, and cuts no grapheme", (t) => {
   t.pass();
 });
 
-test("update: the difference of short sequences is the shortest", (t) => {
+test("update: the difference of short sequences is the shortest", async (t) => {
   const letters = fc.array(fc.constantFrom("a", "b", "c"), { maxLength: 12 });
-  fc.assert(
+  await fc.assert(
     fc.property(letters, letters, (before, after) => {
       let row = new Array(after.length + 1).fill(0);
       for (const one of before) {

@@ -19,13 +19,13 @@ function session(replica = "a"): { text: Text; updates: Uint8Array[] } {
   return { text, updates };
 }
 
-test("texts match the model although updates are lost, duplicated and reordered", (t) => {
+test("texts match the model although updates are lost, duplicated and reordered", async (t) => {
   const network = fc.record({
     script: steps(3, 40),
-    order: fc.infiniteStream(fc.nat()),
+    order: fc.iterator(fc.nat(), { minLength: Number.POSITIVE_INFINITY }),
     short: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(network, ({ script, order, short }) => {
       const world = new TextWorld(3, true, short);
       const sent: Uint8Array[] = [];
@@ -50,8 +50,8 @@ test("texts match the model although updates are lost, duplicated and reordered"
   );
 });
 
-test("a version requests exactly the missing operations", (t) => {
-  fc.assert(
+test("a version requests exactly the missing operations", async (t) => {
+  await fc.assert(
     fc.property(steps(3, 40), fc.nat(), (script, cut) => {
       const world = new TextWorld(3, true);
       const middle = cut % (script.length + 1);
@@ -71,9 +71,9 @@ test("a version requests exactly the missing operations", (t) => {
   );
 });
 
-test("a decoded text behaves like the original under edits of any replica", (t) => {
+test("a decoded text behaves like the original under edits of any replica", async (t) => {
   const both = fc.record({ alone: steps(1, 30), together: steps(2, 40), loadedAt: fc.nat() });
-  fc.assert(
+  await fc.assert(
     fc.property(both, ({ alone, together, loadedAt }) => {
       const world = new TextWorld(2, false);
       for (const step of alone) world.run(step);

@@ -15,8 +15,8 @@ import {
 import { TextFactory } from "../../src/text/text.ts";
 import { steps, TextWorld } from "../support/text-world.ts";
 
-test("every replica always matches the Fugue paper's algorithm [slow]", (t) => {
-  fc.assert(
+test("every replica always matches the Fugue paper's algorithm [slow]", async (t) => {
+  await fc.assert(
     fc.property(steps(4, 60), fc.boolean(), (script, history) => {
       const world = new TextWorld(4, history);
       for (const step of script) {
@@ -31,8 +31,8 @@ test("every replica always matches the Fugue paper's algorithm [slow]", (t) => {
   );
 });
 
-test("a decoded text equals the original, and equal states have equal bytes", (t) => {
-  fc.assert(
+test("a decoded text equals the original, and equal states have equal bytes", async (t) => {
+  await fc.assert(
     fc.property(steps(3, 40), fc.boolean(), fc.boolean(), (script, history, withHistory) => {
       const world = new TextWorld(3, history);
       for (const step of script) world.run(step);
@@ -51,11 +51,11 @@ test("a decoded text equals the original, and equal states have equal bytes", (t
   );
 });
 
-test("a long session that splits leaves and inner nodes stays correct", (t) => {
+test("a long session that splits leaves and inner nodes stays correct", async (t) => {
   // Scattered insertions of single characters create about two thousand spans, which need three levels of
   // nodes.
   const scattered = fc.array(fc.tuple(fc.nat(), fc.boolean()), { minLength: 4000, maxLength: 4000 });
-  fc.assert(
+  await fc.assert(
     fc.property(scattered, (script) => {
       const text = createText({ replica: "a" });
       let plain = "";
@@ -132,8 +132,8 @@ test("removed content is not encoded, unless history is kept", (t) => {
   }
 });
 
-test("any version can be read again, and differences lead from any version to any other [slow]", (t) => {
-  fc.assert(
+test("any version can be read again, and differences lead from any version to any other [slow]", async (t) => {
+  await fc.assert(
     fc.property(steps(3, 25), (script) => {
       const world = new TextWorld(3, true);
       const [text] = world.texts;
@@ -173,8 +173,8 @@ test("cursors keep their positions during concurrent edits", (t) => {
   t.is(createText({ replica: "b" }).indexOf(before), undefined);
 });
 
-test("each transaction causes one event, whose steps lead from the old text to the new", (t) => {
-  fc.assert(
+test("each transaction causes one event, whose steps lead from the old text to the new", async (t) => {
+  await fc.assert(
     fc.property(steps(3, 40), (script) => {
       const world = new TextWorld(3, false);
       const shown = world.texts.map((text, i) => {

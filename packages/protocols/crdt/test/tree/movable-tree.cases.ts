@@ -50,8 +50,8 @@ function check(state: MovableTree): string | undefined {
   return undefined;
 }
 
-test("concurrent moves always result in the tree of all moves in order, without cycles", (t) => {
-  fc.assert(
+test("concurrent moves always result in the tree of all moves in order, without cycles", async (t) => {
+  await fc.assert(
     fc.property(script, (steps) => {
       const states = [0, 1, 2].map(() => movableTree.bottom());
       for (const { who, from, what, node, parent } of steps) {
@@ -100,9 +100,9 @@ test("of two moves that would make a cycle, one takes effect", (t) => {
 const nodesOf = (state: MovableTree, node = treeRoot): string[] =>
   movableTree.children(state, node).flatMap((child) => [child, ...nodesOf(state, child)]);
 
-test("discarding stable moves keeps one per node, and all replicas agree on the tree", (t) => {
+test("discarding stable moves keeps one per node, and all replicas agree on the tree", async (t) => {
   let forgotten = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60, size: "max" }), (steps) => {
       const states = [0, 1, 2].map(() => movableTree.bottom());
       const twins = [0, 1, 2].map(() => movableTree.bottom());

@@ -38,9 +38,9 @@ function placeOf(what: string, others: readonly string[], index: number): TreePl
   return { index };
 }
 
-test("a tree orders siblings like an array, and replicas converge whatever the order of the deltas", (t) => {
+test("a tree orders siblings like an array, and replicas converge whatever the order of the deltas", async (t) => {
   const families = (state: MovableTree): string[][] => ["", "a", "b"].map((one) => tree.children(state, one));
-  fc.assert(
+  await fc.assert(
     fc.property(script, (steps) => {
       const states = [0, 1, 2].map(() => tree.bottom());
       const deltas: MovableTree[] = [];
@@ -74,9 +74,9 @@ test("a tree orders siblings like an array, and replicas converge whatever the o
   );
 });
 
-test("concurrent runs of siblings do not interleave, forwards or backwards", (t) => {
+test("concurrent runs of siblings do not interleave, forwards or backwards", async (t) => {
   const base = fc.array(fc.tuple(fc.constantFrom(..."abc"), fc.nat(20)), { maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(base, fc.nat(20), fc.nat(7), (inserts, spot, directions) => {
       const all = tree.bottom();
       for (const [at, [id, n]] of inserts.entries())
@@ -140,8 +140,8 @@ test("a tree refuses bad places and malformed positions", (t) => {
     t.throws(read(hex), { code: "CRDT_CORRUPT_BYTES" });
 });
 
-test("undo, redo, history, JSON and updates keep the order of siblings", (t) => {
-  fc.assert(
+test("undo, redo, history, JSON and updates keep the order of siblings", async (t) => {
+  await fc.assert(
     fc.property(script, (steps) => {
       const [document, reader] = [create("a"), create("b")];
       const undo = document.trackUndo();

@@ -3,8 +3,8 @@ import * as fc from "fast-check";
 import { createDocument, schema } from "../../src/index.ts";
 import { DocumentWorld, documentSteps } from "../support/document-world.ts";
 
-test("undo and redo go through all transactions of a document [slow]", (t) => {
-  fc.assert(
+test("undo and redo go through all transactions of a document [slow]", async (t) => {
+  await fc.assert(
     fc.property(documentSteps(1, 20), fc.integer({ min: 1, max: 3 }), (script, rounds) => {
       const world = new DocumentWorld(1);
       const document = world.documents[0]!;

@@ -4,8 +4,8 @@ import { createDocument, createRichText, createText, schema } from "../../src/in
 import { steps } from "../support/text-world.ts";
 import { backAndForth } from "../support/undo-rounds.ts";
 
-test("undo and redo can repeatedly go through all transactions", (t) => {
-  fc.assert(
+test("undo and redo can repeatedly go through all transactions", async (t) => {
+  await fc.assert(
     fc.property(steps(1, 25), fc.integer({ min: 1, max: 3 }), (script, rounds) => {
       const text = createText({ replica: "a" });
       const undo = text.trackUndo();
@@ -153,12 +153,12 @@ function together() {
   return { all, histories: all.map((document) => document.trackUndo()), meet };
 }
 
-test("a register contains the last write that was not undone", (t) => {
+test("a register contains the last write that was not undone", async (t) => {
   const step = fc.record({
     who: fc.nat(people.length - 1),
     what: fc.constantFrom("set", "undo", "undo", "redo"),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 14 }), (steps) => {
       const { all, histories, meet } = together();
       let count = 0;

@@ -52,7 +52,7 @@ const places = ({ a, b, keyed, ids }) => [
 ];
 
 for (const removesInserted of [false, true])
-  test(`random undos leave each item whole and single, with removesInserted: ${removesInserted}`, (t) => {
+  test(`random undos leave each item whole and single, with removesInserted: ${removesInserted}`, async (t) => {
     const verbs = fc.constantFrom(
       ..."add move drag remove note note bobMoves undo undo undo redo".split(" "),
     );
@@ -103,7 +103,7 @@ for (const removesInserted of [false, true])
     const examples = ["add", "move"].map((verb) => [
       [verb, "note", "undo", "redo"].map((one) => [one, 0, 0]),
     ]);
-    fc.assert(fc.property(scripts, run), { numRuns: depth(40), examples, includeErrorInReport: true });
+    await fc.assert(fc.property(scripts, run), { numRuns: depth(40), examples });
     t.is(hiddenNotes > 0, removesInserted);
   });
 

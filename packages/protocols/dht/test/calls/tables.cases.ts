@@ -30,7 +30,7 @@ const steps = swarm(
 );
 const settings = fc.record({ batchBytesMax: fc.constantFrom(300, 4_000), origin: origins });
 
-test("reads return the last confirmed write while nodes join, leave, fail and restart [slow]", (t) => {
+test("reads return the last confirmed write while nodes join, leave, fail and restart [slow]", async (t) => {
   const situations = new Situations(
     ...["join", "fail", "leave", "an unconfirmed write", "two writes at once"],
     ...["a write during a handover", "a restart during a handover", "an entry that fills a message"],
@@ -116,7 +116,7 @@ test("reads return the last confirmed write while nodes join, leave, fail and re
         if (!values.includes(undefined)) assert.ok(table.holders(key).length >= 3, `${key} lacks copies`);
     });
   for (const [kind, numRuns] of Object.entries({ members: 6, ring: 14, kademlia: 25 }))
-    fc.assert(propertyOf(kind), { numRuns });
+    await fc.assert(propertyOf(kind), { numRuns });
   t.deepEqual(situations.missed, []);
 });
 

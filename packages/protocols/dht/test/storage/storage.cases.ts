@@ -25,9 +25,9 @@ const place = fc.oneof(
 );
 const arc = fc.tuple(place, place);
 
-test("a range set contains what was added and not removed after that", (t) => {
+test("a range set contains what was added and not removed after that", async (t) => {
   const steps = fc.array(fc.tuple(fc.boolean(), arc), { maxLength: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, arc, (changes, [after, upTo]) => {
       let ownedRanges = new RangeSet();
       for (const [adds, [from, to]] of changes)
@@ -72,13 +72,13 @@ test("two stores have the same sum over a range if they have the same versions t
   t.is(one.sum(0, 0).count, 9_999);
 });
 
-test("siblings: after all writes only values remain that no writer had seen, in any order of merging", (t) => {
+test("siblings: after all writes only values remain that no writer had seen, in any order of merging", async (t) => {
   const replica = fc.nat(2);
   const steps = fc.array(
     fc.record({ writer: fc.nat(1), at: replica, seen: fc.option(fc.nat(9)), from: replica }),
     { maxLength: 12 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (writes) => {
       const replicas = [0, 1, 2].map(() => ({ siblings: siblingsIn(undefined), known: new Set<number>() }));
       const dots = [new Dots("a", 1), new Dots("b", 1)];

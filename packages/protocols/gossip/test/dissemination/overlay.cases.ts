@@ -4,8 +4,8 @@ import { ringNeighbours } from "../../src/index.ts";
 
 const members = fc.uniqueArray(fc.stringMatching(/^[a-z0-9]{1,6}$/), { minLength: 1, maxLength: 60 });
 
-test("links are mutual, few, never to the node itself, and connect all nodes", (t) => {
-  fc.assert(
+test("links are mutual, few, never to the node itself, and connect all nodes", async (t) => {
+  await fc.assert(
     fc.property(members, fc.integer({ min: 1, max: 4 }), (ids, rings) => {
       const links = new Map(ids.map((id) => [id, ringNeighbours(ids, id, rings)]));
       for (const [id, neighbours] of links) {

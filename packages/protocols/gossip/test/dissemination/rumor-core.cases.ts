@@ -139,8 +139,8 @@ const event = fc.record({
   from: fc.constantFrom("b", "c", "zz"),
 });
 
-test("each rumor is delivered once, limits hold, and a node with hot rumors has a deadline", (t) => {
-  fc.assert(
+test("each rumor is delivered once, limits hold, and a node with hot rumors has a deadline", async (t) => {
+  await fc.assert(
     fc.property(fc.array(event, { maxLength: 60 }), fc.nat(1_000), (events, seed) => {
       const node = core({ rumorsMax: 3, random: seededRandom(seed) });
       const announced: string[] = [];

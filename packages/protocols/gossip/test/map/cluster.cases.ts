@@ -157,7 +157,7 @@ const network = fc.record({
   skewMs: fc.constantFrom(0, 700),
 });
 
-test("all nodes end with the latest write of each key, whatever was lost, restarted or deleted", (t) => {
+test("all nodes end with the latest write of each key, whatever was lost, restarted or deleted", async (t) => {
   const counters = ["yielded_total", "woken_total", "refused_total", "forgotten_total"];
   const situations = new Situations(...counters, "full", "one entry fills a message", "restored tombstones");
   const describe = (replica) =>
@@ -252,7 +252,7 @@ test("all nodes end with the latest write of each key, whatever was lost, restar
         }
     },
   );
-  fc.assert(property, { numRuns: depth(80) });
+  await fc.assert(property, { numRuns: depth(80) });
   t.deepEqual(isShort ? [] : situations.missed, []);
 });
 

@@ -48,8 +48,8 @@ function stateOf(...batches: (readonly Entry[])[]): string {
   return `${state.join("; ")}; ${node.tree.high(0)} ${node.tree.low(0)}`;
 }
 
-test("map: merging is commutative, associative and idempotent", (t) => {
-  fc.assert(
+test("map: merging is commutative, associative and idempotent", async (t) => {
+  await fc.assert(
     fc.property(entries, fc.array(fc.nat(11)), fc.nat(1_000), (list, again, seed) => {
       const random = seededRandom(seed);
       const shuffled = list.map((e) => [random.float(), e] as const).sort(([a], [b]) => a - b);
@@ -65,8 +65,8 @@ test("map: merging is commutative, associative and idempotent", (t) => {
   );
 });
 
-test("the state is the latest write of each key", (t) => {
-  fc.assert(
+test("the state is the latest write of each key", async (t) => {
+  await fc.assert(
     fc.property(entries, (list) => {
       const node = replica();
       for (const entry of list) node.merge(entry, true, 0);
@@ -78,8 +78,8 @@ test("the state is the latest write of each key", (t) => {
   );
 });
 
-test("restoring the records gives the same state", (t) => {
-  fc.assert(
+test("restoring the records gives the same state", async (t) => {
+  await fc.assert(
     fc.property(entries, fc.array(fc.nat(4_000), { maxLength: 4 }), (list, sweeps) => {
       const records: ReplicaRecord[] = [];
       const options = { ...forLong, certificateMs: 1_000, dormantMs: 1_000 };

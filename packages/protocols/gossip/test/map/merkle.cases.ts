@@ -25,8 +25,8 @@ function treeOf(list: readonly Entry[], depth: number): MerkleTree {
 
 const agree = (a: MerkleTree, b: MerkleTree, node: number) => a.equals(node, b.high(node), b.low(node));
 
-test("digests agree in a tree node if and only if the entries below agree", (t) => {
-  fc.assert(
+test("digests agree in a tree node if and only if the entries below agree", async (t) => {
+  await fc.assert(
     fc.property(entries, entries, fc.integer({ min: 1, max: 2 }), (left, right, depth) => {
       const a = treeOf(left, depth);
       const b = treeOf(right, depth);
@@ -52,8 +52,8 @@ function leavesBelow(tree: MerkleTree, node: number): [number, number] {
   return [from, to];
 }
 
-test("order does not matter, and removing undoes adding", (t) => {
-  fc.assert(
+test("order does not matter, and removing undoes adding", async (t) => {
+  await fc.assert(
     fc.property(entries, entry, (list, extra) => {
       const a = treeOf(list, 3);
       const b = treeOf([extra, ...[...list].reverse(), extra], 3);

@@ -31,7 +31,7 @@ const limits = fc.record({
   buddy: fc.boolean(),
 });
 
-test("after any faults, every member knows the running members as they are, and has reported each change", (t) => {
+test("after any faults, every member knows the running members as they are, and has reported each change", async (t) => {
   const situations = new Situations(
     ...["joined", "suspected", "failed", "left", "updated"],
     ...["a lost disk", "a new address", "a running member counts as failed"],
@@ -112,6 +112,6 @@ test("after any faults, every member knows the running members as they are, and 
     assert.deepEqual(running.map(viewOf), running.map(truthOf));
     assert.ok(agrees(), "a member that has stopped is still shown");
   });
-  fc.assert(property, { numRuns: depth(50) });
+  await fc.assert(property, { numRuns: depth(50) });
   t.deepEqual(isShort ? [] : situations.missed, []);
 });

@@ -56,12 +56,12 @@ const message: fc.Arbitrary<MessageType> = fc.record({
   cluster: fc.constant(0),
 });
 
-test("a member survives arbitrary messages, and keeps its limits", (t) => {
+test("a member survives arbitrary messages, and keeps its limits", async (t) => {
   const said = fc.array(
     fc.record({ from: fc.constantFrom("n2", "n3", "enemy"), message, pauseMs: fc.nat(500) }),
     { maxLength: 20 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(said, (all) => {
       const cluster = new Members({ seed: 1, settings: { membersMax: 5 } });
       cluster.startAll(3);

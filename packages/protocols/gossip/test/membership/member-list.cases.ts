@@ -21,9 +21,9 @@ test("each member is probed once in every round", (t) => {
     t.deepEqual(ids.map(() => list.next()!.record.id).sort(), [...ids].sort());
 });
 
-test("every member that stays is probed within two rounds, whatever other members come and go", (t) => {
+test("every member that stays is probed within two rounds, whatever other members come and go", async (t) => {
   const step = fc.record({ id: fc.nat(15), up: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), fc.nat(), (steps, seed) => {
       const list = new MemberList(seededRandom(seed));
       for (let i = 0; i < 16; i++) list.add(record(`m${i}`), 0);
@@ -45,7 +45,7 @@ test("every member that stays is probed within two rounds, whatever other member
   );
 });
 
-test("samples hold distinct members in service, and sums depend on the records only", (t) => {
+test("samples hold distinct members in service, and sums depend on the records only", async (t) => {
   const step = fc.record({
     id: fc.nat(9),
     state: fc.constantFrom(State.ALIVE, State.SUSPECT, State.DEAD, State.LEFT),
@@ -53,7 +53,7 @@ test("samples hold distinct members in service, and sums depend on the records o
     steps: fc.nat(3),
   });
   const own = { hash: hashText("self"), sum: hashRecord(hashText("self"), record("self")) };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const list = new MemberList(seededRandom(1));
       for (const { id, state, incarnation, steps: looks } of steps) {

@@ -249,8 +249,8 @@ const step = fc.record({
   waitMs: fc.constantFrom(0, 0, 100, 5_000, 40_000),
 });
 
-test("the reported changes add up to the members that are shown, and the connections to their addresses", (t) => {
-  fc.assert(
+test("the reported changes add up to the members that are shown, and the connections to their addresses", async (t) => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
       const one = new One({ forgetAfterMs: 60_000, flapsMax: 100, membersMax: 3 });
       const shown = new Set();

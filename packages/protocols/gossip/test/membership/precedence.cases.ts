@@ -17,8 +17,8 @@ const record: fc.Arbitrary<MemberRecord> = fc.record({
   accuser: fc.constant(""),
 });
 
-test("merging is commutative, associative and idempotent", (t) => {
-  fc.assert(
+test("merging is commutative, associative and idempotent", async (t) => {
+  await fc.assert(
     fc.property(record, record, record, (a, b, c) => {
       t.deepEqual(mergeRecords(a, b), mergeRecords(b, a));
       t.deepEqual(mergeRecords(mergeRecords(a, b), c), mergeRecords(a, mergeRecords(b, c)));
@@ -27,8 +27,8 @@ test("merging is commutative, associative and idempotent", (t) => {
   );
 });
 
-test("merging is monotone: a record is never replaced by a lesser one", (t) => {
-  fc.assert(
+test("merging is monotone: a record is never replaced by a lesser one", async (t) => {
+  await fc.assert(
     fc.property(record, record, (a, b) => {
       const merged = mergeRecords(a, b);
       t.true(compareRecords(merged, a) >= 0);
@@ -38,11 +38,11 @@ test("merging is monotone: a record is never replaced by a lesser one", (t) => {
   );
 });
 
-test("the same records in any order and number merge to the same record", (t) => {
-  fc.assert(
+test("the same records in any order and number merge to the same record", async (t) => {
+  await fc.assert(
     fc.property(
       fc.array(record, { minLength: 1, maxLength: 25 }),
-      fc.infiniteStream(fc.nat()),
+      fc.iterator(fc.nat(), { minLength: Number.POSITIVE_INFINITY }),
       (records, chance) => {
         const shuffled = [...records, ...records]
           .map((one) => [chance.next().value as number, one] as const)

@@ -72,10 +72,10 @@ const view = ({ states }: Side): string[] =>
     .map(({ record: { id, incarnation, state } }) => `${id}/${incarnation}/${state}`)
     .sort();
 
-test("two members have the same records after a sync, and only missing records were sent", (t) => {
+test("two members have the same records after a sync, and only missing records were sent", async (t) => {
   const one = fc.record({ id: fc.nat(200), incarnation: fc.nat(2) });
   const some = fc.uniqueArray(one, { maxLength: 100, selector: ({ id }) => id });
-  fc.assert(
+  await fc.assert(
     fc.property(some, some, (left, right) => {
       const { a, b, tell, compare, recordsPassed } = pair();
       tell(

@@ -28,8 +28,8 @@ function decide(sides: readonly number[], resolver: SplitBrainResolver): Map<num
 const survivors = (decisions: Map<number, string[]>) =>
   [...decisions].filter(([, [one]]) => one === "survive");
 
-test("all members of a side decide alike, and at most one side survives", (t) => {
-  fc.assert(
+test("all members of a side decide alike, and at most one side survives", async (t) => {
+  await fc.assert(
     fc.property(split, fc.nat(2), (sides, holder) => {
       const quorum = (sides.length >> 1) + 1;
       const lease = (side: readonly string[]): boolean =>

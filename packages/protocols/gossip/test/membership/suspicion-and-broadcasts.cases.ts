@@ -80,9 +80,9 @@ test("a full queue drops the item that was sent most", (t) => {
   t.is(queue.dropped, 1);
 });
 
-test("packets keep their size limit, and every item that fits into a packet is sent", (t) => {
+test("packets keep their size limit, and every item that fits into a packet is sent", async (t) => {
   const item = fc.record({ name: fc.nat(30), bytes: fc.integer({ min: 1, max: 50 }) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(item, { minLength: 1, maxLength: 60 }), (items) => {
       const queue = new BroadcastQueue<string>(1_000);
       for (const { name, bytes } of items) queue.add(String(name), `${name}/${bytes}`, bytes);

@@ -337,7 +337,7 @@ test("no request of a client stops a member", async (t) => {
     ),
     as: fc.jsonValue({ maxDepth: 0 }),
   });
-  const requests = fc.sample(request, { numRuns: 300, seed: Number(process.env.FC_SEED ?? 1) });
+  const requests = await fc.sample(request, { numRuns: 300, seed: Number(process.env.FC_SEED ?? 1) });
   const ends = await group.ask("n1", () =>
     Promise.all(
       requests.flatMap((one) =>

@@ -225,7 +225,7 @@ test("clients: no message and no stored record stops a node [slow]", async (t) =
   );
   const kind = fc.constantFrom("call", "call", "call", "probe", "done", "rejected", "redirected", "relayed");
   const seed = Number(process.env.FC_SEED ?? 1);
-  const changes = fc.sample(fc.tuple(kind, fc.constantFrom(...Object.keys(good)), odd), {
+  const changes = await fc.sample(fc.tuple(kind, fc.constantFrom(...Object.keys(good)), odd), {
     numRuns: 300,
     seed,
   });

@@ -30,7 +30,7 @@ function perform(store, steps) {
   }
 }
 
-test("after each commit, the store has exactly the object's entries, and its index says when the object must wake", (t) => {
+test("after each commit, the store has exactly the object's entries, and its index says when the object must wake", async (t) => {
   const situations = new Situations(
     ...["an entry is dropped before it is stored", "several stored entries are dropped", "an alarm moves"],
     ...[
@@ -162,13 +162,16 @@ test("after each commit, the store has exactly the object's entries, and its ind
     }
     commit();
   };
-  fc.assert(fc.property(fc.array(call, { maxLength: 30 }), between(1, 4), fc.constantFrom(0, 98), property), {
-    numRuns: 150,
-  });
+  await fc.assert(
+    fc.property(fc.array(call, { maxLength: 30 }), between(1, 4), fc.constantFrom(0, 98), property),
+    {
+      numRuns: 150,
+    },
+  );
   t.deepEqual(situations.missed, []);
 });
 
-test("a call that was applied is never taken for a new one, however many processes call, and however late it returns", (t) => {
+test("a call that was applied is never taken for a new one, however many processes call, and however late it returns", async (t) => {
   const situations = new Situations("known", "below the floor", "evicted by others", "evicted by time");
   const step = fc.record({
     process: fc.nat(),
@@ -214,13 +217,13 @@ test("a call that was applied is never taken for a new one, however many process
     }
   };
   const steps = fc.array(step, { minLength: 20, maxLength: 120 });
-  fc.assert(fc.property(steps, fc.constantFrom(1, 3, 20, 70), fc.constantFrom(1, 400), property), {
+  await fc.assert(fc.property(steps, fc.constantFrom(1, 3, 20, 70), fc.constantFrom(1, 400), property), {
     numRuns: 50,
   });
   t.deepEqual(situations.missed, []);
 });
 
-test("an id that was used is never taken for a new one, also after the object has moved", (t) => {
+test("an id that was used is never taken for a new one, also after the object has moved", async (t) => {
   const situations = new Situations("only the fingerprint is left", "moved with several blocks");
   const step = fc.tuple(fc.nat(), fc.constantFrom(false, false, false, true));
   const property = (steps, kept) => {
@@ -246,13 +249,13 @@ test("an id that was used is never taken for a new one, also after the object ha
     }
     ok(draft.added.h.length <= steps.length / (kept + 1) + 1, "most calls write no block");
   };
-  fc.assert(fc.property(fc.array(step, { maxLength: 30 }), between(1, 6), property));
+  await fc.assert(fc.property(fc.array(step, { maxLength: 30 }), between(1, 6), property));
   t.deepEqual(situations.missed, []);
 });
 
-test("the summary of removed objects covers each of them, in whatever order they are merged", (t) => {
+test("the summary of removed objects covers each of them, in whatever order they are merged", async (t) => {
   const removal = fc.tuple(fc.constantFrom("a", "b", "c"), between(-1, 20), fc.nat(9));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(removal, { maxLength: 8 }), removal, (all, [name, since, sequence]) => {
       const summary = all.reduce(
         (sum, one) => decodeRemoved(encodeRemoved(merged([sum, removedOf(...one)]))),
@@ -268,7 +271,7 @@ test("the summary of removed objects covers each of them, in whatever order they
   );
 });
 
-test("all nodes place an object on the same node, which has its version, and which stays if another node can", (t) => {
+test("all nodes place an object on the same node, which has its version, and which stays if another node can", async (t) => {
   const situations = new Situations(
     "no node is able",
     "only a leaving node is able",
@@ -320,7 +323,7 @@ test("all nodes place an object on the same node, which has its version, and whi
       [newestOf(members), isWorkflow && newestOf(members) > 0],
     );
   };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(node, { maxLength: 5 }), fc.boolean(), between(1, 3), fc.string(), property),
     { numRuns: 300 },
   );

@@ -133,16 +133,16 @@ test("the deepest value that a step may return also fits into its history", asyn
 const tagLike = fc.constantFrom("~", "~Date", "~ref", "~object", "~hole", "__proto__", "a", "1");
 const key = fc.oneof(tagLike, fc.string({ unit: anyCharacter }));
 
-test("JSON keeps its text, also if it looks like a tag", (t) => {
+test("JSON keeps its text, also if it looks like a tag", async (t) => {
   const isSame = (text: string): boolean => encode(decode(text), "It") === text;
   const json = fc.anything({ key, values: [fc.jsonValue()] }).map((value) => JSON.stringify(value));
-  fc.assert(fc.property(json, isSame));
+  await fc.assert(fc.property(json, isSame));
   const shared = { a: undefined, b: Object.create(null) };
   t.is(encode([shared, shared], "It"), '[{"b":{}},{"b":{}}]');
   t.deepEqual(JSON.parse(encode([-0], "It")), [-0]);
 });
 
-test("other values have one line of text that is no JSON, and that reading does not change", (t) => {
+test("other values have one line of text that is no JSON, and that reading does not change", async (t) => {
   const values = [
     fc.double(),
     fc.string({ unit: anyCharacter }),
@@ -150,7 +150,7 @@ test("other values have one line of text that is no JSON, and that reading does 
     fc.date({ noInvalidDate: true }),
   ];
   const anything = fc.anything({ key, values, withBigInt: true, withMap: true, withSet: true, maxDepth: 3 });
-  fc.assert(
+  await fc.assert(
     fc.property(anything, (value) => {
       const text = encode([value, 1n], "It");
       t.deepEqual(decode(text), [value, 1n]);

@@ -155,7 +155,7 @@ test("no request that a gateway accepts throws in the state machine, or sets wha
     for (const message of machine.state.delivered) causeOf(message.error);
   };
   for (const type of types) await send([type, []]);
-  await fc.assert(fc.asyncProperty(requests, send), { numRuns: depth(2_000), endOnFailure: true });
+  await fc.assert(fc.property(requests, send), { numRuns: depth(2_000), endOnFailure: true });
   t.deepEqual([...accepted].sort(), types.toSorted());
   t.true(isShort || (refused > 200 && machine.state.turn > 10), `${refused} ${machine.state.turn}`);
   const copy = new Machine();

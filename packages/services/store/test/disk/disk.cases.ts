@@ -42,45 +42,41 @@ test("a state on disk equals one in memory, and after a crash the last synced on
   const folder = await folderFor(t);
   let worlds = 0;
   await fc.assert(
-    fc.asyncProperty(
-      story,
-      fc.array(fc.boolean(), { minLength: 40, maxLength: 40 }),
-      async (drawn, stores) => {
-        const root = join(folder, `${worlds++}`);
-        let crashes = 0;
-        let machine = open(join(root, "0", "state"));
-        await machine.open();
-        const memory = new Machine(limits, 0);
-        let stored = 0;
-        let then = everythingOf(memory.state);
-        let time = 0;
-        const commands = drawn.map(([command, passed], i): [Command, LogPosition] => {
-          time += passed;
-          return [command, { index: i + 1, time }];
-        });
-        for (const [i, [command, at]] of commands.entries()) {
-          t.deepEqual(machine.apply(command, at), memory.apply(command, at));
-          if (stores[i]) {
-            await machine.store(new Map([["applied", Uint8Array.of(i + 1)]]));
-          }
-          if (stores[i] && i % 3 > 0) {
-            await machine.sync();
-            [stored, then] = [i + 1, everythingOf(memory.state)];
-          }
-          if (i % 13 !== 12) continue;
-          const path = await crashed(join(root, `${crashes}`), join(root, `${++crashes}`));
-          await machine.close();
-          machine = open(path);
-          t.is(await openedAt(machine), stored);
-          t.deepEqual(everythingOf(machine.state), then);
-          for (const [again, position] of commands.slice(stored, i + 1)) machine.apply(again, position);
+    fc.property(story, fc.array(fc.boolean(), { minLength: 40, maxLength: 40 }), async (drawn, stores) => {
+      const root = join(folder, `${worlds++}`);
+      let crashes = 0;
+      let machine = open(join(root, "0", "state"));
+      await machine.open();
+      const memory = new Machine(limits, 0);
+      let stored = 0;
+      let then = everythingOf(memory.state);
+      let time = 0;
+      const commands = drawn.map(([command, passed], i): [Command, LogPosition] => {
+        time += passed;
+        return [command, { index: i + 1, time }];
+      });
+      for (const [i, [command, at]] of commands.entries()) {
+        t.deepEqual(machine.apply(command, at), memory.apply(command, at));
+        if (stores[i]) {
+          await machine.store(new Map([["applied", Uint8Array.of(i + 1)]]));
         }
-        t.deepEqual(everythingOf(machine.state), everythingOf(memory.state));
-        t.deepEqual(machine.state.keyspace.counts, memory.state.keyspace.counts);
-        t.deepEqual([...machine.state.leases], [...memory.state.leases]);
+        if (stores[i] && i % 3 > 0) {
+          await machine.sync();
+          [stored, then] = [i + 1, everythingOf(memory.state)];
+        }
+        if (i % 13 !== 12) continue;
+        const path = await crashed(join(root, `${crashes}`), join(root, `${++crashes}`));
         await machine.close();
-      },
-    ),
+        machine = open(path);
+        t.is(await openedAt(machine), stored);
+        t.deepEqual(everythingOf(machine.state), then);
+        for (const [again, position] of commands.slice(stored, i + 1)) machine.apply(again, position);
+      }
+      t.deepEqual(everythingOf(machine.state), everythingOf(memory.state));
+      t.deepEqual(machine.state.keyspace.counts, memory.state.keyspace.counts);
+      t.deepEqual([...machine.state.leases], [...memory.state.leases]);
+      await machine.close();
+    }),
     { numRuns: depth(10) },
   );
 });

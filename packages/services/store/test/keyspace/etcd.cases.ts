@@ -101,7 +101,7 @@ needs(
 )("returns the same as etcd for random transactions and old revisions", async (t) => {
   await using etcd = await Etcd.start();
   const state = new State(stateLimits);
-  for (const [i, drawn] of fc.sample(transaction, { numRuns: 150 }).entries()) {
+  for (const [i, drawn] of (await fc.sample(transaction, { numRuns: 150 })).entries()) {
     // Revisions near the latest, so that some conditions hold.
     const near = ({ target, operand, ...rest }: Comparison): Comparison => {
       const isRevision = target === "created" || target === "revision";
@@ -125,7 +125,7 @@ needs(
   state.apply({ type: "compact", revision: compacted }, { index: 1_000, time: 0 });
   await etcd.ask("kv/compaction", { revision: compacted });
   for (const revision of [compacted - 1, compacted, compacted + 1, last - 1, last, last + 1]) {
-    const [read] = fc.sample(get, { numRuns: 1, seed: revision });
+    const [read] = await fc.sample(get, { numRuns: 1, seed: revision });
     const query = { revision, if: [], do: [{ ...read!, keys: allKeys }], else: [] };
     const result = state.read(query);
     const asked = etcd.ask<EtcdRange>("kv/range", { ...rangeOf(allKeys), limit: read!.limit, revision });

@@ -17,8 +17,8 @@ const limits = (revisionsMax: number): StateLimits => ({
   history: { revisionsMax, bytesMax: 2 ** 20 },
 });
 
-test("returns the same as full copies of each revision, as far back as the history reaches", (t) => {
-  fc.assert(
+test("returns the same as full copies of each revision, as far back as the history reaches", async (t) => {
+  await fc.assert(
     fc.property(story, fc.integer({ min: 1, max: 50 }), (commands, revisionsMax) => {
       const state = new State(limits(revisionsMax));
       const model = new Model();
@@ -58,7 +58,7 @@ async function* chunked(chunks: Iterable<Uint8Array>, bytes: number): AsyncItera
 
 test("a snapshot contains the state at the time of the call, and a restored member continues in the same way", async (t) => {
   await fc.assert(
-    fc.asyncProperty(story, story, fc.integer({ min: 1, max: 3 }), async (before, after, revisionsMax) => {
+    fc.property(story, story, fc.integer({ min: 1, max: 3 }), async (before, after, revisionsMax) => {
       const first = new Machine(limits(revisionsMax));
       const second = new Machine(limits(revisionsMax));
       let at = { index: 0, time: 0 };
@@ -212,8 +212,8 @@ const command = fc.oneof(
   story.map((drawn) => drawn[0]?.[0] ?? ({ type: "tick" } as const)),
 );
 
-test("puts are encoded like any other value", (t) => {
-  fc.assert(
+test("puts are encoded like any other value", async (t) => {
+  await fc.assert(
     fc.property(command, fc.nat(), (drawn, at) => {
       const written = commands.encode(drawn);
       t.deepEqual(Buffer.from(written), Buffer.from(general.encode(drawn)));
@@ -226,10 +226,10 @@ test("puts are encoded like any other value", (t) => {
   );
 });
 
-test("results of puts are encoded like any other value", (t) => {
+test("results of puts are encoded like any other value", async (t) => {
   const text = fc.oneof(fc.string({ unit: "binary-ascii" }), fc.constant("\xff"));
   const key = fc.tuple(text, text, fc.nat(), fc.nat(), fc.nat(), fc.nat());
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(), fc.option(key), fc.nat(), (revision, drawn, at) => {
       const [key = "", value = "", created = 0, changed = 0, version = 0, lease = 0] = drawn ?? [];
       const previous = drawn && { key, value, created, revision: changed, version, lease };
@@ -242,11 +242,11 @@ test("results of puts are encoded like any other value", (t) => {
   );
 });
 
-test("keys of snapshots are encoded like any other value", (t) => {
+test("keys of snapshots are encoded like any other value", async (t) => {
   const records = compact<{ readonly base: readonly StoredKey[] }>();
   const number = fc.maxSafeNat();
   const head = Buffer.from(records.encode({ base: [] })).subarray(0, -2);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(bytes, bytes, number, number, number, number)), fc.nat(), (base, at) => {
       const written = writeKeys(head, base)!;
       t.deepEqual(written, Buffer.from(records.encode({ base })));

@@ -42,7 +42,7 @@ test("between two steps of a command, readers see each revision completely or no
     keyspace.countedPage(allKeys, 0, revision).count,
   ];
   let [index, time, halfDone] = [0, 0, 0];
-  for (const [command, passed] of fc.sample(story, { numRuns: 25 }).flat()) {
+  for (const [command, passed] of (await fc.sample(story, { numRuns: 25 })).flat()) {
     time += passed;
     const position = { index: ++index % 40, time };
     const result = whole.apply(command, position);

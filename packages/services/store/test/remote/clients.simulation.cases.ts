@@ -201,7 +201,7 @@ test("no request of a client stops a node, or raises the version that members ne
   ];
   const forNodes = { version: of(2, 9), guard: number, after: of(2 ** 40), exactLease: of(2n ** 60n) };
   const request = fc.oneof(...requests.map(sometimesWith(forNodes)));
-  const sent = fc.sample(request, { numRuns: depth(400) });
+  const sent = await fc.sample(request, { numRuns: depth(400) });
   const outcomes = await run(world, () =>
     Promise.all(
       sent.flatMap((one) => [

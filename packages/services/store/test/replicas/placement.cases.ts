@@ -31,11 +31,11 @@ test("the intersection of ranges may be empty", (t) => {
   t.deepEqual(common(range("c", "d"), range("a", "b")), range("c", "c"));
 });
 
-test("a prefix selects exactly the keys that begin with it", (t) => {
+test("a prefix selects exactly the keys that begin with it", async (t) => {
   const bytes = fc
     .array(fc.constantFrom("\0", "a", "b", "\xfe", "\xff"), { maxLength: 4 })
     .map((all) => all.join(""));
-  fc.assert(
+  await fc.assert(
     fc.property(bytes, bytes, (prefix, key) => {
       t.is(contains(keysWithPrefix(prefix), key), key.startsWith(prefix));
     }),

@@ -80,8 +80,8 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   fc.record({ type: fc.constant("move" as const), keys: range, to: fc.nat({ max: 2 }) }),
 );
 
-test("every key has one owner during migrations, and its whole history can be read", (t) => {
-  fc.assert(
+test("every key has one owner during migrations, and its whole history can be read", async (t) => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
       const trio = new Trio();
       /** What each key was put at, in order. */
@@ -125,7 +125,7 @@ test("every key has one owner during migrations, and its whole history can be re
 test("a snapshot contains the owned ranges and the migrations of a shard", async (t) => {
   const steps = fc.array(step, { maxLength: 20 });
   await fc.assert(
-    fc.asyncProperty(steps, steps, async (before, after) => {
+    fc.property(steps, steps, async (before, after) => {
       const first = new Trio();
       first.run(before);
       const second = new Trio();

@@ -42,7 +42,7 @@ function repair(states) {
   return repairs;
 }
 
-test("wherever the logs of the shards end, the repair gives each key one owner, and keys move again", (t) => {
+test("wherever the logs of the shards end, the repair gives each key one owner, and keys move again", async (t) => {
   const moves = fc.array(fc.tuple(fc.nat(5), fc.integer({ min: 1, max: 3 }), fc.nat(2)), { minLength: 4 });
   const ownerCounts = new Set();
   const check = (planned, lostCounts) => {
@@ -66,7 +66,9 @@ test("wherever the logs of the shards end, the repair gives each key one owner, 
     t.deepEqual(stored.sort(), keys);
     for (const key of ["", ...keys, "z"]) t.is(ownersOf(states, key).length, 1);
   };
-  fc.assert(fc.property(moves, fc.tuple(fc.nat(9), fc.nat(9), fc.nat(9)), check), { numRuns: depth(300) });
+  await fc.assert(fc.property(moves, fc.tuple(fc.nat(9), fc.nat(9), fc.nat(9)), check), {
+    numRuns: depth(300),
+  });
   t.true([0, 1, 2].every((count) => ownerCounts.has(count)));
 });
 

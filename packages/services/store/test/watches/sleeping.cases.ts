@@ -13,7 +13,7 @@ test("a change wakes exactly the watches of its key", async (t) => {
   const text = fc.string({ unit: fc.constantFrom("\0", "a", "b", "\xff"), maxLength: 3 });
   const between = fc.tuple(text, fc.option(text)).map(([from, to]) => ({ from, to }));
   const range = fc.oneof(text.map(oneKey), text.map(keysWithPrefix), between);
-  const property = fc.asyncProperty(fc.array(range), fc.array(text), async (ranges, keys) => {
+  const property = fc.property(fc.array(range), fc.array(text), async (ranges, keys) => {
     const state = new State(stateLimits);
     const sleeping = new SleepingWatches(() => state.keyspace);
     sleeping.onChange();
@@ -62,7 +62,7 @@ test("a listing lets other work run between its pages", async (t) => {
   t.deepEqual(order, ["a", "b", "other work", "c"]);
 });
 
-test("the revision of a time ago is never too new, and at most half as old again", (t) => {
+test("the revision of a time ago is never too new, and at most half as old again", async (t) => {
   const pauses = fc.array(fc.tuple(fc.constantFrom(0, 0.01, 1, 50, 1e7), fc.nat(400)), { maxLength: 8 });
   const property = fc.property(pauses, fc.double({ min: 0, max: 8, noNaN: true }), (runs, exponent) => {
     const clock = new ManualClock();
@@ -81,5 +81,5 @@ test("the revision of a time ago is never too new, and at most half as old again
     t.true(found <= revisionBefore(agoMs) && found >= revisionBefore(agoMs * 1.5 + 0.2));
     t.true(samples.length < 200);
   });
-  fc.assert(property, { numRuns: 50 });
+  await fc.assert(property, { numRuns: 50 });
 });

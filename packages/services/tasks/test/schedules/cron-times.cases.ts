@@ -68,7 +68,7 @@ test("many schedules share one timer, and each runs at its own times", (t) => {
   t.true(all.every(({ runs }, i) => i % 3 === 0 || runs.at(-1) < 8));
 });
 
-test("plain patterns have the times that croner gives them", (t) => {
+test("plain patterns have the times that croner gives them", async (t) => {
   const field = (min, max, names = []) => {
     const value = fc.oneof(fc.integer({ min, max }), fc.constantFrom(min, max, max + 1, ...names));
     const range = fc.tuple(value, value).map((both) => both.sort((a, b) => a - b).join("-"));
@@ -103,7 +103,7 @@ test("plain patterns have the times that croner gives them", (t) => {
   ];
   const near = fc.tuple(fc.constantFrom(...changes.map(Date.parse)), fc.integer({ min: -4e5, max: 4e5 }));
   let plain = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(patterns, zones, near, (pattern, timezone, [change, seconds]) => {
       if (parsePlain(pattern) === undefined) return;
       plain++;

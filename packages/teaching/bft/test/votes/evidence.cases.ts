@@ -203,8 +203,8 @@ const vote: fc.Arbitrary<Vote> = fc.record({
   signature: fc.constant(new Uint8Array()),
 });
 
-test("evidence is independent of the order of votes, and needs two different votes", (t) => {
-  fc.assert(
+test("evidence is independent of the order of votes, and needs two different votes", async (t) => {
+  await fc.assert(
     fc.property(vote, vote, (one, other) => {
       t.is(contradict(one, other), contradict(other, one));
       t.false(contradict(one, one));

@@ -185,9 +185,9 @@ const message = fc.oneof(
   fc.constant(undefined),
 );
 
-test("invalid messages do not change a node", (t) => {
+test("invalid messages do not change a node", async (t) => {
   const core = coreOf();
-  fc.assert(
+  await fc.assert(
     fc.property(message, (kind) => {
       core.receive("x", { kind } as Message, 0);
       core.drain();

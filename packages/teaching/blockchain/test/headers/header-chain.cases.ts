@@ -197,8 +197,8 @@ test("a checkpoint must be at the start of a period", (t) => {
   t.is(chain.at(0), undefined);
 });
 
-test("for any order of branches, the one with the most work is the best, and every ancestor is found", (t) => {
-  fc.assert(
+test("for any order of branches, the one with the most work is the best, and every ancestor is found", async (t) => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(), { minLength: 1, maxLength: 60 }), (parents) => {
       const chain = new HeaderChain(regtest);
       const entries = [chain.first];

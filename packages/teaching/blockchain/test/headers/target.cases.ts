@@ -45,8 +45,8 @@ test("a hash may equal its target, but not exceed it", (t) => {
   t.false(isMined(hash(target + 1n), 0x1c05a3f4));
 });
 
-test("the compact form never increases a target, and keeps at least two of its bytes", (t) => {
-  fc.assert(
+test("the compact form never increases a target, and keeps at least two of its bytes", async (t) => {
+  await fc.assert(
     fc.property(fc.bigInt({ min: 1n, max: beyond - 1n }), (target) => {
       const back = targetOf(bitsOf(target));
       t.true(back <= target && back > target - (target >> 14n) - 1n);

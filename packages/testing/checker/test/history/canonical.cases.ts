@@ -4,9 +4,9 @@ import * as fc from "fast-check";
 import { ModelError } from "../../src/errors.ts";
 import { canonical, same } from "../../src/history/canonical.ts";
 
-test("values have the same text exactly if their content is equal", (t) => {
+test("values have the same text exactly if their content is equal", async (t) => {
   const value = fc.anything({ withMap: true, withSet: true, withBigInt: true, withDate: true, maxDepth: 2 });
-  fc.assert(
+  await fc.assert(
     fc.property(value, value, (a, b) => {
       t.is(canonical(a), canonical(structuredClone(a)));
       if (canonical(a) === canonical(b)) t.is(JSON.stringify(a), JSON.stringify(b));

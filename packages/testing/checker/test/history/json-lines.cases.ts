@@ -37,9 +37,9 @@ test("complete operations and separate events give the same history", async (t) 
   t.deepEqual(parseHistory(`\uFEFF${events.trim().replaceAll("\n", "\r\n")}`), history);
 });
 
-test("formatting is reversible", (t) => {
+test("formatting is reversible", async (t) => {
   const call = fc.record({ input: fc.jsonValue(), output: fc.jsonValue() });
-  fc.assert(
+  await fc.assert(
     fc.property(smallHistory(call), (history) => {
       t.deepEqual(parseHistory(formatHistory(history)), JSON.parse(JSON.stringify(history)));
     }),
@@ -96,7 +96,7 @@ test("a file without line ends is rejected before it fills the memory", async (t
   t.true(pieces < 20);
 });
 
-test("any text is parsed or causes a typed error", (t) => {
+test("any text is parsed or causes a typed error", async (t) => {
   const piece = fc.constantFrom(
     start,
     '{"process":1,"type":"ok","time":2}',
@@ -108,7 +108,7 @@ test("any text is parsed or causes a typed error", (t) => {
     ",",
     "é",
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(piece, { maxLength: 12 }), (pieces) => {
       try {
         t.true(Array.isArray(parseHistory(pieces.join(""))));

@@ -93,9 +93,9 @@ const models = {
 >;
 
 for (const [name, [model, calls]] of Object.entries(models)) {
-  test(`${name}: verdicts of small histories equal those of trying every order`, (t) => {
+  test(`${name}: verdicts of small histories equal those of trying every order`, async (t) => {
     const seen = { linearizable: 0, illegal: 0 };
-    fc.assert(
+    await fc.assert(
       fc.property(smallHistory(calls), (history) => {
         const whole = { ...model } as Model<unknown, unknown, unknown>;
         delete whole.partition;
@@ -156,9 +156,9 @@ const wholeStore: Model<Readonly<Record<string, unknown>>, KvInput, KvOutput> = 
   },
 };
 
-test("kv: checking key by key gives the same verdicts as checking the whole store", (t) => {
+test("kv: checking key by key gives the same verdicts as checking the whole store", async (t) => {
   // waitMin is 1, as the order of touching calls of one process only counts within a key.
-  fc.assert(
+  await fc.assert(
     fc.property(smallHistory(kvCall, 6, 1), (history) => {
       const expected = isLinearizable(history, wholeStore) ? "linearizable" : "illegal";
       t.is(checkLinearizable(history, kv).verdict, expected);
@@ -168,11 +168,11 @@ test("kv: checking key by key gives the same verdicts as checking the whole stor
   );
 });
 
-test("the verdict is the same after many other operations, and in any order of recording", (t) => {
+test("the verdict is the same after many other operations, and in any order of recording", async (t) => {
   const [, calls] = models.register!;
   const { access: _, ...searched } = register as Model<unknown, unknown, unknown>;
   const counts = fc.constantFrom(0, 27, 29, 31, 61);
-  fc.assert(
+  await fc.assert(
     fc.property(smallHistory(calls, 7, 1), counts, counts, (history, completed, pending) => {
       const at = (i: number) => ({ process: `other ${i}`, invokedAt: 2 * i - 500, completedAt: 2 * i - 499 });
       const write = { op: "write", value: null };

@@ -13,8 +13,8 @@ function overlapping(required: number, optional: number): Timeline {
   return new Timeline(spans, required);
 }
 
-test("a configuration knows its operations and the first missing one", (t) => {
-  fc.assert(
+test("a configuration knows its operations and the first missing one", async (t) => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(79), { maxLength: 200 }), (flips) => {
       const configuration = new Configuration(overlapping(70, 10));
       const members = new Set<number>();
@@ -36,13 +36,13 @@ test("a configuration knows its operations and the first missing one", (t) => {
   );
 });
 
-test("the memo rejects exactly the entries that an existing entry covers", (t) => {
+test("the memo rejects exactly the entries that an existing entry covers", async (t) => {
   const place = fc.record({
     required: fc.subarray([0, 1, 33, 39]),
     optional: fc.subarray([40, 41, 73]),
     state: fc.nat(2),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(place, { maxLength: 80 }), (places) => {
       const timeline = overlapping(40, 34);
       const memo = new Memo(timeline);

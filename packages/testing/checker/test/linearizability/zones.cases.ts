@@ -30,9 +30,9 @@ const searchedRegister: typeof register = { ...bareRegister, readOnly: (input) =
 const { access: __, ...bareKv } = kv;
 const searchedKv: typeof kv = { ...bareKv, readOnly: (input) => input.op === "get" };
 
-test("distinct writes: zones, search and trying every order give the same verdict", (t) => {
+test("distinct writes: zones, search and trying every order give the same verdict", async (t) => {
   const seen = { linearizable: 0, illegal: 0, zones: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(distinctWrites, (history) => {
       const report = checkLinearizable(history, register);
       const searched = checkLinearizable(history, searchedRegister);

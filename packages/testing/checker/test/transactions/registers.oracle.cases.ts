@@ -76,7 +76,7 @@ const history: fc.Arbitrary<Transactions> = fc
     );
   });
 
-test("registers: if each write follows a read of its key, the two strongest levels are exact", (t) => {
+test("registers: if each write follows a read of its key, the two strongest levels are exact", async (t) => {
   const seen = new Set<string>();
   const plan = fc.record({
     steps: fc.uniqueArray(fc.tuple(fc.constantFrom("x", "y"), fc.constantFrom(1, 1, 1, 2), fc.boolean()), {
@@ -86,7 +86,7 @@ test("registers: if each write follows a read of its key, the two strongest leve
     }),
     start: fc.nat(4),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(plan, { maxLength: 5 }), (plans) => {
       const versions: Record<string, number[]> = { x: [], y: [] };
       const transactions = plans.map(({ steps, start }, process) => {
@@ -113,9 +113,9 @@ test("registers: if each write follows a read of its key, the two strongest leve
   t.true(seen.size >= 3);
 });
 
-test("registers: levels that are reported as violated are indeed impossible", (t) => {
+test("registers: levels that are reported as violated are indeed impossible", async (t) => {
   const seen = { "strict-serializable": 0, serializable: 0, weaker: 0, missed: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(history, (transactions) => {
       const report = checkTransactions(transactions, { model: "register" });
       const rank = [...isolationLevels, "none"].indexOf(report.strongest);

@@ -84,9 +84,9 @@ function finds({ output }: Transaction, key: string, value: number): boolean {
 }
 
 for (const model of ["register", "list-append"] as const)
-  test(`${model}: stories match their title and the history`, (t) => {
+  test(`${model}: stories match their title and the history`, async (t) => {
     const told = new Map<string, number>();
-    fc.assert(
+    await fc.assert(
       fc.property(histories(model), (history) => {
         for (const anomaly of checkTransactions(history, { model }).anomalies) {
           told.set(anomaly.kind, (told.get(anomaly.kind) ?? 0) + 1);

@@ -112,9 +112,9 @@ const weakHistory = (readAtTheEnd: boolean): fc.Arbitrary<Transactions> =>
 
 for (const readAtTheEnd of [true, false]) {
   const when = readAtTheEnd ? "with" : "without";
-  test(`list-append: the three strongest levels equal those of trying every order, ${when} a last read of all keys`, (t) => {
+  test(`list-append: the three strongest levels equal those of trying every order, ${when} a last read of all keys`, async (t) => {
     const seen = new Map<string, number>();
-    fc.assert(
+    await fc.assert(
       fc.property(weakHistory(readAtTheEnd), (history) => {
         const { strongest } = checkTransactions(history, { model: "list-append" });
         const rank = [...isolationLevels, "none"].indexOf(strongest);
@@ -141,11 +141,11 @@ const withSteps = (history, change) =>
 
 const asRegister = ([verb, key, value]) => [verb === "r" ? ["r", key, value?.at(-1)] : ["w", key, value]];
 
-test("the level does not depend on names or on the order of recording, and registers show no more than lists", (t) => {
+test("the level does not depend on names or on the order of recording, and registers show no more than lists", async (t) => {
   const names = [0, "0", "", 1, "1"];
   const rename = (value) => (Array.isArray(value) ? value.map(rename) : (names[value - 1] ?? value));
   const renamed = ([verb, key, value]) => [[verb, key === "x" ? 0 : "0", rename(value)]];
-  fc.assert(
+  await fc.assert(
     fc.property(weakHistory(true), (history) => {
       const rank = rankOf(history, { model: "list-append" });
       const other = withSteps(history, renamed).reverse();
@@ -166,8 +166,8 @@ test("the level does not depend on names or on the order of recording, and regis
   );
 });
 
-test("the pairs of real time imply exactly the order of the transactions", (t) => {
-  fc.assert(
+test("the pairs of real time imply exactly the order of the transactions", async (t) => {
+  await fc.assert(
     fc.property(smallHistory(fc.constant({ input: [], output: [] }), 9), (history) => {
       const later = history.map(() => []);
       const transactions = history.map((one, index) => {

@@ -16,13 +16,13 @@ import { everything, fill } from "../../support/everything.ts";
 const { map, record, text, richText, list, movableList } = schema;
 const { orSet, removeWinsSet, counter, lwwRegister, mvRegister } = schema;
 
-test("documents converge although updates are lost, duplicated and reordered", (t) => {
+test("documents converge although updates are lost, duplicated and reordered", async (t) => {
   const delivery = fc.record({
     to: fc.nat(2),
     n: fc.nat(),
     fate: fc.constantFrom("deliver", "deliver", "double", "lose"),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(
       documentSteps(3, 40),
       fc.array(delivery, { maxLength: 60 }),

@@ -250,8 +250,8 @@ const step = fc.record({
   ),
 });
 
-test("newer and older programs lose nothing, although updates are late, duplicated or from before history was discarded", (t) => {
-  fc.assert(
+test("newer and older programs lose nothing, although updates are late, duplicated or from before history was discarded", async (t) => {
+  await fc.assert(
     fc.property(
       fc.array(step, { maxLength: 16 }),
       fc.array(fc.boolean(), { minLength: 1, maxLength: 4 }),

@@ -88,8 +88,8 @@ test("the shared context behaves like one context while writers are added", (t) 
   t.deepEqual(shared.toJSON(), model.toJSON());
 });
 
-test("the canonical order is that of visiting all writers in rounds", (t) => {
-  fc.assert(
+test("the canonical order is that of visiting all writers in rounds", async (t) => {
+  await fc.assert(
     fc.property(
       fc.array(fc.tuple(fc.nat(7), fc.nat(7), fc.nat()), { minLength: 30, maxLength: 60 }),
       (steps) => {

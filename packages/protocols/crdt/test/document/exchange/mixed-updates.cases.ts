@@ -77,8 +77,8 @@ const script = fc.array(
 );
 
 function reachesAll<V>(name: string, make: () => Peer<V>[]): void {
-  test(`${name}: updates sent to all replicas are applied by all, whatever they requested from each other in between`, (t) => {
-    fc.assert(
+  test(`${name}: updates sent to all replicas are applied by all, whatever they requested from each other in between`, async (t) => {
+    await fc.assert(
       fc.property(script, (steps) => {
         const peers = make();
         const inboxes: Uint8Array[][] = peers.map(() => []);

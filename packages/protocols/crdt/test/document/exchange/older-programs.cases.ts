@@ -62,8 +62,8 @@ const step = fc.record({
   what: fc.constantFrom("add", "add", "title", "vote", "delete", "new", "new", "tell", "meet", "store"),
 });
 
-test("an older program shows the parts it knows, and newer ones can read everything from it [slow]", (t) => {
-  fc.assert(
+test("an older program shows the parts it knows, and newer ones can read everything from it [slow]", async (t) => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 20 }), fc.boolean(), (steps, shortUpdates) => {
       const news = ["ann", "bob"].map((replica) =>
         createDocument(newer, { replica, historyBytesMax: 200, shortUpdates }),

@@ -29,10 +29,10 @@ function content(document: Parts): unknown {
   return [body.flatMap(({ insert }) => [...insert]).sort(), cards.toSorted((a, b) => a - b)];
 }
 
-test("discarding history does not change movable lists and formatted texts, whether or not a replica knows of it", (t) => {
+test("discarding history does not change movable lists and formatted texts, whether or not a replica knows of it", async (t) => {
   let forgotten = 0;
   const others = ["sync", "sync", "sync", "meet", "hear", "forget", "forget"];
-  fc.assert(
+  await fc.assert(
     fc.property(partSteps(60, ...others), (steps) => {
       const world = documents({ members: writers });
       const twins = documents();
@@ -70,9 +70,9 @@ test("discarding history does not change movable lists and formatted texts, whet
   t.true(isShort || forgotten > 20);
 });
 
-test("discarding history keeps the formatting of existing text and of text typed later at any position", (t) => {
+test("discarding history keeps the formatting of existing text and of text typed later at any position", async (t) => {
   let formatted = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(partSteps(40, "write", "write", "write", "format", "sync", "sync"), (steps) => {
       const world = documents({ members: writers });
       const editor = new Editor();

@@ -19,7 +19,7 @@ const seen = (script: readonly DocumentStep[]): DocumentStep[] =>
   script.filter(({ what }) => what !== "replace" && what !== "format");
 const pair = () => members.map((replica) => createDocument(nested, { replica, members }));
 
-test("discarding history at any time changes no content, whether or not a replica knows of it", (t) => {
+test("discarding history at any time changes no content, whether or not a replica knows of it", async (t) => {
   const action = fc.record({
     who: fc.nat(2),
     from: fc.nat(2),
@@ -27,7 +27,7 @@ test("discarding history at any time changes no content, whether or not a replic
   });
   const plan = fc.array(fc.tuple(documentSteps(3, 6), fc.array(action, { maxLength: 4 })), { maxLength: 12 });
   let forgotten = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(plan, (rounds) => {
       const world = new DocumentWorld(3, true);
       const twin = new DocumentWorld(3);
@@ -182,10 +182,10 @@ class Served extends DocumentWorld {
   }
 }
 
-test("no changes are lost, however long a replica was offline and whatever history was discarded", (t) => {
+test("no changes are lost, however long a replica was offline and whatever history was discarded", async (t) => {
   const plan = fc.array(fc.tuple(documentSteps(3, 8), fc.boolean()), { maxLength: 10 });
   let forgotten = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(plan, (rounds) => {
       const world = new Served(3);
       for (const [script, forgets] of rounds) {

@@ -167,8 +167,8 @@ const script = fc.array(
   { maxLength: 24 },
 );
 
-test("resettable counters obey the laws and never fall below zero", (t) => {
-  fc.assert(
+test("resettable counters obey the laws and never fall below zero", async (t) => {
+  await fc.assert(
     fc.property(script, (steps) => {
       const states = [0, 1, 2].map(() => type.bottom());
       for (const { who, from, what, n } of steps) {

@@ -198,9 +198,9 @@ const actions = fc.array(
   { maxLength: 60, size: "max" },
 );
 
-test("discarding history at any time does not change trees on any replica [slow]", (t) => {
+test("discarding history at any time does not change trees on any replica [slow]", async (t) => {
   let forgotten = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(actions, (steps) => {
       const ids = ["a", "b", "c"];
       const [world, twin] = [worldOf(ids, true), worldOf(ids, false)];

@@ -43,8 +43,8 @@ function bring(from, to) {
   if (update) to.apply(update);
 }
 
-test("two programs converge through a third with any other schema", (t) => {
-  fc.assert(
+test("two programs converge through a third with any other schema", async (t) => {
+  await fc.assert(
     fc.property(fields, fields, fc.array(step, { maxLength: 40, size: "max" }), (first, second, steps) => {
       const drawn = [first, second, first].map((own) => ({ ...own, shared: 0, votes: 6 }));
       const schemas = drawn.map(boardOf);

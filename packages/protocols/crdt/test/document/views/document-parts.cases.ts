@@ -56,8 +56,8 @@ function run({ root }: Parts, text: RichTextModel, list: MovableListModel, step:
   }
 }
 
-test("rich texts and movable lists in documents always match the papers' models, and so do events", (t) => {
-  fc.assert(
+test("rich texts and movable lists in documents always match the papers' models, and so do events", async (t) => {
+  await fc.assert(
     fc.property(partSteps(50, "sync", "sync", "sync"), (steps) => {
       const world = documents();
       const texts = writers.map((replica) => new RichTextModel(replica, rules));

@@ -20,19 +20,20 @@ interface News {
   readonly broken?: string;
 }
 
-function work({ runs, seed, part }: Plan): void {
+async function work({ runs, seed, part }: Plan): Promise<void> {
   const chosen = targets.filter(({ name }) => name.includes(part));
   const each = Math.ceil(runs / chosen.length);
   const tell = (news: News): void => parentPort!.postMessage(news);
   for (const target of chosen) {
     let tried = 0;
     try {
-      const counts = attack(target, each, seed, (now) => {
+      const counts = await attack(target, each, seed, (now) => {
         if (++tried % 100 === 0) tell({ target: target.name, counts: now, ended: false });
       });
       tell({ target: target.name, counts, ended: true });
     } catch (error) {
-      const broken = (error as Error).message;
+      const { message, cause } = error as Error;
+      const broken = `${message}\n${(cause as Error | undefined)?.stack ?? cause}`;
       tell({ target: target.name, counts: { refused: 0, equal: 0, other: 0 }, ended: true, broken });
     }
   }
@@ -78,4 +79,4 @@ function watch(plan: Plan): void {
 
 const [runs = 100_000, seed = 1] = process.argv.slice(2, 4).map(Number);
 if (isMainThread) watch({ runs, seed, part: process.argv[4] ?? "" });
-else work(workerData as Plan);
+else await work(workerData as Plan);

@@ -46,9 +46,14 @@ export function wholeOrNot(read: () => Uint8Array, change: () => void): void {
 }
 
 /** Tries mutations on a target and calls `tried` after each. Throws if one of them broke something. */
-export function attack(target: Target, runs: number, seed: number, tried = (_: Counts): void => {}): Counts {
+export async function attack(
+  target: Target,
+  runs: number,
+  seed: number,
+  tried = (_: Counts): void => {},
+): Promise<Counts> {
   const counts = { refused: 0, equal: 0, other: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(mutations, (changes) => {
       try {
         counts[target.take(target.mutate(changes))]++;
@@ -58,7 +63,7 @@ export function attack(target: Target, runs: number, seed: number, tried = (_: C
       }
       tried(counts);
     }),
-    { numRuns: runs, seed, includeErrorInReport: true },
+    { numRuns: runs, seed },
   );
   return counts;
 }
