@@ -59,18 +59,27 @@ function refuseValue(value: object): never {
   throw new OptionError(`An instance of ${value.constructor?.name} cannot keep its conversion to SQL.`);
 }
 
-/** `pg` sends an object as the result of its `toPostgres`, or else as JSON. */
+const isScalar = (value: unknown): boolean =>
+  value instanceof Uint8Array || (Object(value) !== value && typeof value !== "symbol");
+
+/**
+ * `pg` sends an object as the result of its `toPostgres`, or else as JSON. SQLite has the same session, and takes its named values
+ * from an object of scalars. So that stays an object, whose JSON is the same on each node.
+ */
 function forPostgres(value: unknown): unknown {
   if (typeof value !== "object" || value === null) return value;
   if (value instanceof Date || value instanceof Uint8Array) return value;
   if (ArrayBuffer.isView(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
   if (Array.isArray(value)) return Array.from(value, forPostgres);
   const textOf = (part: unknown): string => {
-    const text = forPostgres(part);
-    return typeof text === "string" ? text : refuseValue(value);
+    const sent = forPostgres(part);
+    if (typeof sent === "string") return sent;
+    return hasFields(sent as object) ? JSON.stringify(sent) : refuseValue(value);
   };
   const { toPostgres } = value as Convertible;
   if (typeof toPostgres === "function") return textOf(toPostgres.call(value, textOf));
+  if (hasFields(value) && !("toJSON" in value) && Object.values(value).every(isScalar))
+    return Object.fromEntries(Object.entries(value));
   const json: string | undefined = JSON.stringify(value);
   return hasFields(value) && json?.startsWith("{") ? json : refuseValue(value);
 }

@@ -79,6 +79,9 @@ function isObject(value: unknown): boolean {
 }
 
 function exact(value: unknown): unknown {
+  // `node:sqlite` would bind NULL, so a misspelled property would erase a column.
+  if (value === undefined)
+    throw new OptionError("A value of the query is undefined. Pass null for a missing value.");
   if (isObject(value) || Number.isNaN(value) || (typeof value === "string" && !value.isWellFormed()))
     throw new OptionError(
       "SQLite cannot store dates, objects, NaN or half of a surrogate pair. Convert the value to a string, a number, a bigint or bytes.",

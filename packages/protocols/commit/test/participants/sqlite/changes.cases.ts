@@ -187,3 +187,15 @@ test("the participant works with the options that change how rows are returned",
   await participant.commit(id(1));
   t.deepEqual(rows(), [1]);
 });
+
+test("REPLACE removes each row whose binary key is invalid as text", async (t) => {
+  const { participant, query, rows } = await open(
+    t,
+    "CREATE TABLE x (id BLOB PRIMARY KEY, name UNIQUE); INSERT INTO x VALUES (x'0190', 'a'), (x'0191', 'b')",
+  );
+  await query(1, "REPLACE INTO x VALUES (x'05', 'a'), (x'06', 'b')");
+  await query(1, "UPDATE x SET name = name || '!'");
+  await participant.prepare(id(1), []);
+  await participant.commit(id(1));
+  t.deepEqual(rows("SELECT name FROM x ORDER BY id"), [["a!"], ["b!"]]);
+});

@@ -85,3 +85,10 @@ test("a vote of version 1 is committed although its session has told equal keys 
     t.deepEqual(rows("SELECT k FROM x ORDER BY k"), expected);
   }
 });
+
+test("a vote of version 1 keeps all rows whose binary keys are invalid as text", async (t) => {
+  const { admin, start, rows } = sharedFile(t, "CREATE TABLE x (id BLOB PRIMARY KEY, n)");
+  storeVersion1(admin, "INSERT INTO x VALUES (x'0190', 1), (x'0191', 2), (x'0192', 3)");
+  await (await start("a")).participant.commit(id(1));
+  t.deepEqual(rows("SELECT n FROM x ORDER BY id"), [1, 2, 3]);
+});

@@ -55,11 +55,23 @@ test("a query gets exactly its values, or is refused", async (t) => {
     [":a", [{ a: Number.NaN }], /NaN/],
     ["?", ["😀".slice(1)], /surrogate/],
     ["?, ?", [7], /2 placeholders, but 1 values/],
+    ["?", [undefined], /undefined/],
+    [":a", [{ a: undefined }], /undefined/],
     ["?2", [7], /2 placeholders/],
     [":a, $b", [{ a: 1 }], /no value for \$b/],
     ["?", "7", /an array/],
   ])
     await t.throwsAsync(row(text, values), { code: "COTERIE_OPTION", message }, text);
+  await participant.abort(id(1));
+});
+
+test("named values reach SQLite on another node", async (t) => {
+  const { participant } = await open(t, "");
+  const wire = (value) => JSON.parse(JSON.stringify(value));
+  const remote = participant.session((operation) => participant.perform(id(1), wire(operation)).then(wire));
+  const values = [{ a: "x", b: Buffer.of(7), c: 2n ** 60n + 1n }, 4];
+  const { rows } = await remote.query("SELECT :a || hex(:b) || (:c % 10) || ? AS joined", values);
+  t.deepEqual(Object.values(rows[0]), ["x0774.0"]);
   await participant.abort(id(1));
 });
 

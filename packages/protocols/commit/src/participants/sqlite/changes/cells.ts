@@ -27,5 +27,5 @@ export function areSame(one: readonly Cell[], other: readonly Cell[]): boolean {
 
 /** Returns a text that differs for different cells. */
 export function idOf(cells: readonly Cell[]): string {
-  return cells.map((cell) => `${typeof cell} ${cell}`).join();
+  return cells.map((cell) => `${typeof cell} ${cell instanceof Uint8Array ? cell.join() : cell}`).join();
 }
