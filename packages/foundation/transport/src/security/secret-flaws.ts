@@ -10,6 +10,8 @@ const path = /^(?:file:|\.\.?\/|~\/|\/(?:run|etc|var|mnt|secrets?)\/)/;
 const likeReference = /^(?:\$(?:env:)?\w+|%\w+%)(?:\s+#.*)?$/i;
 const likePath = /^(?:[A-Za-z]:)?[\w.-]*(?:[/\\][\w.-]+)+$/;
 const tellingWord = /secret|Secret|SECRET|coterie|Coterie|COTERIE|PASSWORD|CLUSTER|[a-z]{3}\.(?:txt|key)$/;
+/** Random base64 often has slashes. Unlike a path, it keeps changing between small letters, capitals and digits. */
+const likeRandom = /(?:(?:[a-z][A-Z\d]|\d[A-Za-z]).*?){4}/;
 const command = /^(?:openssl rand|head -c ?\d+) /;
 
 /** Why other people can guess a secret, as the end of a sentence; undefined if there is no known reason. */
@@ -19,7 +21,7 @@ export function whyGuessable(secret: string): string | undefined {
   const isTelling = tellingWord.test(text);
   if (reference.test(text) || command.test(text) || (isTelling && likeReference.test(text)))
     return "is a variable or a command that was not replaced with its value";
-  if (path.test(text) || (isTelling && likePath.test(text)))
+  if (path.test(text) || (isTelling && likePath.test(text) && !likeRandom.test(text)))
     return "is the path of a file instead of the file's content";
   return undefined;
 }

@@ -48,6 +48,7 @@ test("a short secret is refused, and the flaws of others are named", (t) => {
     ["/srv/app/secret.txt", /path/],
     ["C:\\secrets\\coterie.txt", /path/],
     ["/opt/Zk3x/9fQ2mVb7LwT0aHs1", /^none$/],
+    ["coterie-q8Zr3/Lk0vXw9TbA1mYc7HdE5uJn2PsG", /^none$/],
     ["$K8Q2_ZX7M4TPW9RB", /^none$/],
     ["%k8Q2zX7m4TpW9rB%", /^none$/],
     ["secret-walrus-cluster-anvil-93", /^none$/],
