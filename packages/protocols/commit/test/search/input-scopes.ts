@@ -83,6 +83,15 @@ export const inputScopes = [
     situations: commits,
   },
   {
+    name: "2pc-slow-voter",
+    termination: "replicated",
+    sites: "ab",
+    setup: { voters: "b", asksAcceptors: true },
+    budgets: { "timeout a": 1, "stall b": 1 },
+    lost: /wait/,
+    situations: commits,
+  },
+  {
     name: "3pc-slow-member",
     termination: "quorum",
     prepare: prepared,
