@@ -427,6 +427,24 @@ onServer(
   },
 );
 
+onServer("a plain read waits for the database behind a view", async (t) => {
+  await rows("CREATE DATABASE IF NOT EXISTS report");
+  await rows("CREATE OR REPLACE VIEW report.balance AS SELECT id, money FROM test.account");
+  const [writer, reader] = [await open(), await open(server.pool({ database: "report" }))];
+  const [written, id] = [next(), next()];
+  await writer.on(written).query(add(79));
+  await writer.participant.prepare(written, []);
+  const waiting = reader.participant.perform(
+    id,
+    { text: "SELECT money FROM balance WHERE id = 79" },
+    () => true,
+  );
+  await sleep(50);
+  await writer.participant.commit(written);
+  t.like(await waiting, { rows: [{ money: 101 }] });
+  await reader.participant.abort(id);
+});
+
 onServer("a stored id without the database's tag is found and committed", async (t) => {
   const id = next();
   const { xid } = namesOf(databasePrefixOf("a", "untagged", "test"), id);

@@ -2,6 +2,7 @@
 import test from "ava";
 import { asPgPool, asPrismaAdapter, mysqlSession, postgres, postgresSession } from "../../src/index.ts";
 import { awaitEarlierCommits } from "../../src/participants/earlier-commits.ts";
+import { TableEngines } from "../../src/participants/mysql/table-engines.ts";
 import { copyValues, resultFor } from "../../src/participants/portable-query.ts";
 import { statementsOf } from "../../src/participants/postgres/setting-changes.ts";
 import { checkQuery } from "../../src/participants/query.ts";
@@ -107,6 +108,9 @@ test("an object reaches a remote PostgreSQL as the text that pg would send", asy
   const send = (values) => sendWith(postgresSession, values);
   t.deepEqual(await send([new Float32Array(2).subarray(1)]), [new Uint8Array(4)]);
   t.deepEqual(await send([{ by: user() }, { toPostgres: () => "1" }]), ['{"by":{"name":"ann"}}', "1"]);
+  const flat = { a: 1, b: "\ud83d", c: bytes, d: undefined, e: Number.NaN, ["__proto__"]: null };
+  t.is(JSON.stringify(await send([flat])), JSON.stringify([flat]));
+  t.deepEqual(await send([{ toPostgres: (prepare) => prepare({ a: 1 }) }]), ['{"a":1}']);
   await t.throwsAsync(send([{ toPostgres: (prepare) => prepare(new Date(0)) }]), { message: /Convert it/ });
 });
 
@@ -167,4 +171,16 @@ test("a long wait of a plain read names the transaction, and ignores later ones"
   await awaitEarlierCommits({ pause() {} }, { warn: (text) => warnings.push(text) }, claim, list);
   t.is(looks, 100);
   t.regex(warnings.join("\n"), /^.*transaction early.*FOR UPDATE.*$/);
+});
+
+test("MySQL's search reloads only the pool's database, whichever others were written", async (t) => {
+  const asked = [];
+  const ask = async (sql) => (asked.push(sql) && sql.includes("schemata") ? [["own"], ["tenant"]] : []);
+  const engines = new TableEngines("shop", []);
+  await engines.refresh(ask, "own");
+  const first = asked.splice(0);
+  await engines.check(ask, ask, "INSERT INTO tenant.x VALUES (1)", ["tenant"]);
+  t.not(asked.splice(0).length, 0);
+  await engines.refresh(ask, "own");
+  t.deepEqual(asked, first);
 });

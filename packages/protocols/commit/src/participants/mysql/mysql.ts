@@ -216,7 +216,13 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits, SharesDatabase {
       const named = mayLock || waits ? namedDatabases(text, values) : [];
       if (mayWrite || (mayLock && this.#engines.callsStoredFunction(text)))
         await this.#engines.check(ask, outside, text, named);
-      if (waits) await branch.awaitEarlierCommits(server, this.#host, ask, [this.#database, ...named]);
+      if (waits)
+        await branch.awaitEarlierCommits(
+          server,
+          this.#host,
+          ask,
+          await this.#engines.reached(outside, named),
+        );
     });
   }
 

@@ -13,6 +13,12 @@ const systemDatabases: readonly string[] = ["information_schema", "mysql", "perf
 
 type Table = readonly [database: string, name: string];
 
+/** The databases that a statement can reach through one database, and their tables that cannot roll back. */
+interface Reach {
+  readonly reached: ReadonlySet<string>;
+  readonly unsafe: Set<Table>;
+}
+
 /** A server without its system tables has no list of routines. */
 const shown = (ask: Ask, sql: string): ReturnType<Ask> =>
   ask(sql).catch((error: unknown) => (notShown.includes(errorNumberOf(error)) ? [] : Promise.reject(error)));
@@ -34,8 +40,8 @@ export class TableEngines {
   #functions: ReadonlySet<string> = new Set();
   #unsafeEngines: readonly unknown[] = [];
   #safe: Set<string> = new Set();
-  /** For each database that a statement has used, the tables in all databases that it reaches. */
-  readonly #unsafe: Map<string, Set<Table>> = new Map();
+  /** For the pool's database, and those that a statement has named since the last refresh. */
+  #reaches: Map<string, Reach> = new Map();
 
   constructor(participant: string, accepted: readonly string[]) {
     this.#participant = participant;
@@ -55,12 +61,13 @@ export class TableEngines {
       await list("LOWER(routine_name) FROM information_schema.routines WHERE routine_schema = DATABASE()"),
     );
     this.#safe = new Set();
-    for (const one of new Set([database, ...this.#unsafe.keys()])) await this.#load(ask, one);
-    const unsafe = [...this.#unsafe.get(database)!].map((table) => this.#nameOf(table));
+    const own = await this.#load(ask, database);
+    this.#reaches = new Map([[database, own]]);
+    const unsafe = [...own.unsafe].map((table) => this.#nameOf(table));
     return unsafe.length > 0 ? this.#refusal(unsafe) : undefined;
   }
 
-  async #load(ask: Ask, first: string): Promise<Set<Table>> {
+  async #load(ask: Ask, first: string): Promise<Reach> {
     const [reached, unsafe] = [new Set([first]), new Set<Table>()];
     for (const database of reached) {
       const from = (kind: string, column: string): string =>
@@ -78,8 +85,21 @@ export class TableEngines {
         for (const [text] of await shown(ask, `SELECT ${definitions}`))
           for (const other of this.#among(namedDatabases(text ?? ""))) reached.add(other);
     }
-    this.#unsafe.set(first, unsafe);
-    return unsafe;
+    const reach = { reached, unsafe };
+    this.#reaches.set(first, reach);
+    return reach;
+  }
+
+  async #reachesOf(outside: Ask, named: readonly string[]): Promise<Reach[]> {
+    const reaches: Reach[] = [];
+    for (const database of [this.#database, ...this.#among(named)])
+      reaches.push(this.#reaches.get(database) ?? (await this.#load(outside, database)));
+    return reaches;
+  }
+
+  /** Returns the databases that a statement with these names can read, also through views and routines. */
+  async reached(outside: Ask, named: readonly string[]): Promise<string[]> {
+    return [...named, ...(await this.#reachesOf(outside, named)).flatMap(({ reached }) => [...reached])];
   }
 
   #among(named: readonly string[]): string[] {
@@ -103,8 +123,7 @@ export class TableEngines {
    * `outside` uses another connection: in MySQL, a query of `information_schema` would take the snapshot before the locks.
    */
   async check(ask: Ask, outside: Ask, sql: string, named: readonly string[]): Promise<void> {
-    for (const database of [this.#database, ...this.#among(named)]) {
-      const unsafe = this.#unsafe.get(database) ?? (await this.#load(outside, database));
+    for (const { unsafe } of await this.#reachesOf(outside, named)) {
       // The operator may have converted the tables since the last refusal.
       for (const table of unsafe) {
         if (await this.#isUnsafe(ask, outside, table))
