@@ -5,7 +5,7 @@ export class StepPromise extends Promise<never> {
 
 // `await`, `then` and the functions of `Promise` all read `constructor`. As it returns `Promise`, they treat the promise as a
 // plain one, and continue in the same order.
-Object.defineProperty(StepPromise.prototype, "constructor", {
+void Object.defineProperty(StepPromise.prototype, "constructor", {
   get(this: StepPromise) {
     this.isAwaited = true;
     return Promise;
