@@ -69,12 +69,6 @@ catalogs:
     '@types/cli-progress':
       specifier: 3.11.6
       version: 3.11.6
-    '@types/cross-spawn':
-      specifier: 6.0.6
-      version: 6.0.6
-    '@types/markdown-it':
-      specifier: 14.2.0
-      version: 14.2.0
     '@types/node':
       specifier: ^26.6.13
       version: 26.6.13
@@ -133,8 +127,8 @@ catalogs:
       specifier: ^3.3.3
       version: 3.3.3
     markdown-it:
-      specifier: 14.3.4
-      version: 14.3.4
+      specifier: 15.3.0
+      version: 15.3.0
     marked:
       specifier: ^18.4.6
       version: 18.4.6
@@ -525,7 +519,7 @@ importers:
         version: 2.0.0
       markdown-it:
         specifier: 'catalog:'
-        version: 14.3.4
+        version: 15.3.0
       shiki:
         specifier: ^4.8.3
         version: 4.8.3
@@ -542,9 +536,6 @@ importers:
       '@coterie/test-support':
         specifier: workspace:*
         version: link:../../tools/test-support
-      '@types/markdown-it':
-        specifier: 'catalog:'
-        version: 14.2.0
       playwright-core:
         specifier: 'catalog:'
         version: 1.66.1
@@ -959,8 +950,8 @@ importers:
         specifier: 'catalog:'
         version: 3.3.3
       markdown-it:
-        specifier: ^14.1.0
-        version: 14.3.4
+        specifier: ^14.1.0 || ^15.0.0
+        version: 15.3.0
       marked:
         specifier: 'catalog:'
         version: 18.4.6
@@ -1048,9 +1039,6 @@ importers:
       '@coterie/test-support':
         specifier: workspace:*
         version: link:../../../tools/test-support
-      '@types/markdown-it':
-        specifier: 'catalog:'
-        version: 14.2.0
       esbuild:
         specifier: 'catalog:'
         version: 0.28.2
@@ -1059,7 +1047,7 @@ importers:
         version: 0.18.15
       markdown-it:
         specifier: 'catalog:'
-        version: 14.3.4
+        version: 15.3.0
       parse5:
         specifier: 'catalog:'
         version: 8.1.1
@@ -2795,9 +2783,6 @@ importers:
       '@coterie/test-support':
         specifier: workspace:*
         version: link:../test-support
-      '@types/cross-spawn':
-        specifier: 'catalog:'
-        version: 6.0.6
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.13
@@ -3208,9 +3193,6 @@ importers:
       '@coterie/zab':
         specifier: workspace:^
         version: link:../../packages/protocols/zab
-      '@types/cross-spawn':
-        specifier: 'catalog:'
-        version: 6.0.6
       amqplib:
         specifier: ^2.4.6
         version: 2.4.6
@@ -3297,9 +3279,6 @@ importers:
       '@coterie/test-support':
         specifier: workspace:*
         version: link:../test-support
-      '@types/cross-spawn':
-        specifier: 'catalog:'
-        version: 6.0.6
       cross-spawn:
         specifier: 'catalog:'
         version: 8.0.0
@@ -4934,9 +4913,6 @@ packages:
   '@types/connect@3.4.38':
     resolution: {integrity: sha512-K6uROf1LD88uDQqJCktA4yzL1YYAK6NgfsI0v/mTgyPKWsX1CnJ0XPSDhViejru1GcRkLWb8RlzFYJRqGUbaug==}
 
-  '@types/cross-spawn@6.0.6':
-    resolution: {integrity: sha512-fXRhhUkG4H3TQk5dBhQ7m/JDdSNHKwR2BBia62lhwEIq9xGiQKLxd6LymNhn47SjXhsUEPmxi+PKw2OkW4LLjA==}
-
   '@types/debug@4.1.13':
     resolution: {integrity: sha512-KSVgmQmzMwPlmtljOomayoR89W4FynCAi3E8PPs7vmDVPe84hT+vGPKkJfThkmXs0x0jAaa9U8uW8bbfyS2fWw==}
 
@@ -4961,17 +4937,8 @@ packages:
   '@types/http-errors@2.0.5':
     resolution: {integrity: sha512-r8Tayk8HJnX0FztbZN7oVqGccWgw98T/0neJphO91KkmOzug1KkofZURD4UaD5uH8AqcFLfdPErnBod0u71/qg==}
 
-  '@types/linkify-it@5.0.0':
-    resolution: {integrity: sha512-sVDA58zAw4eWAffKOaQH5/5j3XeayukzDk+ewSsnv3p4yJEZHCCzMDiZM8e0OUrRvmpGZ85jf4yDHkHsgBNr9Q==}
-
-  '@types/markdown-it@14.2.0':
-    resolution: {integrity: sha512-NoQ2yGlLWj4wpxMs+TYmRKk3thDrQ97agr7sFqfLsAlvoS8SNQuTrlObhFqG9iugdTtgOE9jpJ6FNM4ZGsa5xQ==}
-
   '@types/mdast@4.0.4':
     resolution: {integrity: sha512-kGaNbPh1k7AFzgpud/gMdvIm5xuECykRR+JnWKQno9TAXVa6WIVCGTPvYGekIDL4uwCZQSYbUxNBSb1aUo79oA==}
-
-  '@types/mdurl@2.0.0':
-    resolution: {integrity: sha512-RGdgjQUZba5p6QEFAVx2OGb8rQDL/cPRG7GiedRzMcJ1tYnUANBncjbSB1NRGwbvjcPeikRABz2nshyPk1bhWg==}
 
   '@types/ms@2.1.0':
     resolution: {integrity: sha512-GsCCIZDE/p3i96vtEqx+7dBUGXrc7zeSK3wwPHIaRThS+9OhWIXRqzs4d6k1SVU8g91DrNRWxWUGhp5KXQb2VA==}
@@ -10301,10 +10268,6 @@ snapshots:
     dependencies:
       '@types/node': 26.6.13
 
-  '@types/cross-spawn@6.0.6':
-    dependencies:
-      '@types/node': 26.6.13
-
   '@types/debug@4.1.13':
     dependencies:
       '@types/ms': 2.1.0
@@ -10336,18 +10299,9 @@ snapshots:
 
   '@types/http-errors@2.0.5': {}
 
-  '@types/linkify-it@5.0.0': {}
-
-  '@types/markdown-it@14.2.0':
-    dependencies:
-      '@types/linkify-it': 5.0.0
-      '@types/mdurl': 2.0.0
-
   '@types/mdast@4.0.4':
     dependencies:
       '@types/unist': 3.0.3
-
-  '@types/mdurl@2.0.0': {}
 
   '@types/ms@2.1.0': {}
 

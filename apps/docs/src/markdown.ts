@@ -1,7 +1,6 @@
 // Renders Markdown as GitHub does, with the same anchors.
 import Slugger from "github-slugger";
-import MarkdownIt from "markdown-it";
-import type Token from "markdown-it/lib/token.mjs";
+import MarkdownIt, { type Env, type Token } from "markdown-it";
 import { bundledLanguages, createCssVariablesTheme, createHighlighter } from "shiki";
 
 export interface Heading {
@@ -26,6 +25,12 @@ export interface RenderOptions {
   /** Whether only headings that end with `{#anchor}` have anchors, as in the API reference. */
   readonly hasOwnAnchors?: boolean;
 }
+
+/** What `render` notes in the `meta` of a heading's first token. */
+type Anchor = { readonly slug: string | undefined; readonly isTitle: boolean };
+
+/** `render` passes its options to the rules as part of markdown-it's environment. */
+const optionsOf = (env: Env | undefined): RenderOptions => env!.options as RenderOptions;
 
 const parser = new MarkdownIt({ html: true, linkify: true });
 parser.linkify.set({ fuzzyLink: false, fuzzyEmail: false });
@@ -53,12 +58,12 @@ rules.table_close = () => "</table></div>\n";
 const allowedTags = /^<\/?(a|b|br|code|details|div|em|i|img|kbd|p|strong|sub|summary|sup)(\s[^<>]*)?\/?>$/;
 
 /** Keeps the tags that documents use, removes comments, and shows anything else, such as `<T>`, as text. */
-rules.html_inline = rules.html_block = (tokens, index, _, { resolve }: RenderOptions) =>
+rules.html_inline = rules.html_block = (tokens, index, _, env) =>
   tokens[index]!.content.replaceAll(/<!--[\s\S]*?-->|<[^<>]*>/g, (tag) => {
     if (tag.startsWith("<!--")) return "";
     if (!allowedTags.test(tag)) return escapeHtml(tag);
     return tag.replaceAll(/\b(src|href)="(.*?)"/g, (_, name: string, href: string) => {
-      const address = resolve(href);
+      const address = optionsOf(env).resolve(href);
       return address === undefined ? "" : `${name}="${address}"`;
     });
   });
@@ -88,9 +93,9 @@ function resolveLinks(inline: Token, resolve: RenderOptions["resolve"]): void {
   let isText = false;
   for (const token of inline.children ?? []) {
     if (token.type === "link_close") token.hidden = isText;
-    if (token.type === "image") token.attrSet("src", resolve(token.attrGet("src")!) ?? "");
+    if (token.type === "image") token.attrSet("src", resolve(String(token.attrGet("src"))) ?? "");
     if (token.type !== "link_open") continue;
-    const address = resolve(token.attrGet("href")!);
+    const address = resolve(String(token.attrGet("href")));
     isText = token.hidden = address === undefined;
     token.attrSet("href", address ?? "");
   }
@@ -102,14 +107,15 @@ export function visitLinks(markdown: string, resolve: RenderOptions["resolve"]):
 }
 
 // Pagefind replaces the weights of all headings in an element that has a weight, so each heading needs its own.
-rules.heading_open = (tokens, index, _, { headingWeight = 4 }: RenderOptions) => {
-  const { tag, meta } = tokens[index]!;
+rules.heading_open = (tokens, index, _, env) => {
+  const { headingWeight = 4 } = optionsOf(env);
+  const { tag, meta } = tokens[index] as Token & { meta: Anchor };
   if (meta.isTitle) return `<span id="${meta.slug}"></span>`;
   if (meta.slug === undefined) return `<${tag} class="label" data-pagefind-ignore>`;
   return `<${tag} id="${meta.slug}" data-pagefind-weight="${headingWeight}">`;
 };
 rules.heading_close = (tokens, index) => {
-  const { tag, meta } = tokens[index - 2]!;
+  const { tag, meta } = tokens[index - 2] as Token & { meta: Anchor };
   if (meta.isTitle) return "";
   const anchor = `<a class="anchor" href="#${meta.slug}" aria-label="Link to this section"></a>`;
   return `${meta.slug === undefined ? "" : anchor}</${tag}>\n`;
@@ -144,5 +150,5 @@ export async function render(markdown: string, options: RenderOptions): Promise<
   }
   const first = tokens.findIndex(({ type }) => type === "paragraph_open");
   const summary = first < 0 ? "" : textOf(tokens[first + 1]!);
-  return { html: parser.renderer.render(tokens, parser.options, options), headings, summary };
+  return { html: parser.renderer.render(tokens, parser.options, { options }), headings, summary };
 }

@@ -1,4 +1,4 @@
-import MarkdownIt from "markdown-it";
+import Markdown from "markdown-it";
 import type { DOMParser } from "prosemirror-model";
 import { meaningful } from "./html-reader.ts";
 import { kindOf } from "./names.ts";
@@ -6,6 +6,7 @@ import type { Conversion } from "./options.ts";
 import { escapeHtml } from "./safe-html.ts";
 import { tooDeep } from "./sources.ts";
 
+export type MarkdownIt = InstanceType<typeof Markdown>;
 type Token = ReturnType<MarkdownIt["parse"]>[number];
 
 /** markdown-it skips content below this level without an error. */
@@ -15,7 +16,7 @@ const layoutTags =
 
 /** CommonMark with tables, strikethrough and HTML. */
 export function createMarkdownIt(): MarkdownIt {
-  const markdown = new MarkdownIt({ html: true });
+  const markdown = new Markdown({ html: true });
   // URLs stay as they were written. The HTML reader checks them.
   markdown.normalizeLink = (url) => url;
   markdown.validateLink = () => true;
@@ -86,7 +87,7 @@ function image(token: Token): string {
   const textOf = ({ children, content }: Token): string => children?.map(textOf).join("") ?? content;
   const attributes = { src: token.attrGet("src"), alt: textOf(token) || null, title: token.attrGet("title") };
   const written = Object.entries(attributes).map(([name, value]) =>
-    value === null ? "" : ` ${name}="${escapeHtml(value)}"`,
+    value === null ? "" : ` ${name}="${escapeHtml(String(value))}"`,
   );
   return `<img${written.join("")}>`;
 }

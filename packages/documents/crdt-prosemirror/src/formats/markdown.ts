@@ -1,8 +1,7 @@
-import type MarkdownIt from "markdown-it";
 import type { Node, Schema } from "prosemirror-model";
 import type { FromHtmlOptions } from "./html.ts";
 import { parserFor, readHtml } from "./html-reader.ts";
-import { htmlOfMarkdown } from "./markdown-reader.ts";
+import { htmlOfMarkdown, type MarkdownIt } from "./markdown-reader.ts";
 import { type MarkdownRules, MarkdownWriter } from "./markdown-writer.ts";
 import { Conversion, type FormatOptions } from "./options.ts";
 import { checkSchema, documentFrom, type Exportable, textFrom } from "./sources.ts";
