@@ -30,14 +30,13 @@ jobs:
       - uses: ./.github/actions/prepare-checks
       - run: .ci/run --part ${{ matrix.part }} --listed-skips
 
-  # The part `tarballs` tries Node 22.15.0, 24.0.0 and the newest, and Bun and Deno. This job adds the latest releases of
-  # 22 and 24, and the other operating systems.
+  # The part `tarballs` tries Node 26.0.0 and the newest, and Bun and Deno. This job adds the latest release of 26, and the
+  # other operating systems.
   platforms:
     strategy:
       fail-fast: false
       matrix:
         os: [ubuntu-latest, macos-latest, windows-latest]
-        node: [22, 24]
     runs-on: ${{ matrix.os }}
     # Remove this line once the job has passed on macOS and Windows.
     continue-on-error: ${{ matrix.os != 'ubuntu-latest' }}
@@ -48,7 +47,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: ${{ matrix.node }}
+          node-version: 26
       - run: npm run platforms -- current
         shell: bash
       - run: npm run pack

@@ -101,7 +101,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       - run: npm run simulate -- deployed --minutes 60
 
   simulate:
@@ -113,7 +113,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       # The end of the output has a command that repeats each failure.
       - run: npm run simulate -- all --minutes 120
 
@@ -126,7 +126,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       - run: sudo apt-get update && sudo apt-get install -y spin
       - run: npm run nx -- run-many -t search spec --parallel=1 --outputStyle=stream
 
@@ -139,7 +139,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       - run: npm run nx -- contract @coterie/nodes --outputStyle=stream
 
   frameworks:
@@ -151,7 +151,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       - run: npm run nx -- frameworks @coterie/frameworks
 
   # Each installation builds all packages, which takes minutes.
@@ -164,7 +164,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       - run: node tools/launch/run.mjs tools/release/from-git.ts
 
   # No other test joins real key events, editor plugins, several tabs and a server that restarts.
@@ -177,7 +177,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       - run: npm run nx -- run-many -t generate
       # The runner's image has Chrome. The first line of the output has the seed.
       - run: npm run nx -- soak @coterie/typing --outputStyle=stream

@@ -27,10 +27,9 @@ execSync("tsc -p tsconfig.cli.json", { cwd: import.meta.dirname, stdio: "inherit
 const page = join(root, "apps/cluster/src/lab/page");
 for (const name of readdirSync(page, { recursive: true, encoding: "utf8" }))
   if (/\.(css|html|svg)$/.test(name)) cpSync(join(page, name), join(dist, "cli/lab/page", name));
-cpSync(join(import.meta.dirname, "src/disposable-stack.js"), join(dist, "cli/disposable-stack.js"));
 // The workspace's `#!` line runs the TypeScript sources. The package's `#!` line must run the compiled files.
 const main = join(dist, "cli/main.js");
-const program = readFileSync(main, "utf8").replace(/^#!.*/, 'import "./disposable-stack.js";');
+const program = readFileSync(main, "utf8").replace(/^#!.*/, "");
 writeFileSync(join(dist, "cli/main.program.js"), program);
 writeFileSync(main, commandStart('await import("./main.program.js");'));
 chmodSync(main, 0o755);

@@ -96,7 +96,7 @@ async function chunksOf(options: BuildOptions): Promise<OutputChunk[]> {
     input: join(folder, "src/index.ts"),
     cwd: root,
     platform: "node",
-    external: (name) => !/^([.#\0]|@coterie\/|@oxc-project\/runtime)/.test(name) && !isAbsolute(name),
+    external: (name) => !/^([.#\0]|@coterie\/)/.test(name) && !isAbsolute(name),
     resolve: { conditionNames: ["@coterie/source", "node", "import"] },
     tsconfig: false,
     // The packages' index files also re-export the code of a node. A file counts only if the client uses one of its exports.
@@ -140,7 +140,7 @@ function withLazyDependencies(code: string): string {
 export async function bundleClient(): Promise<Contents> {
   const chunks = await chunksOf({
     preserveEntrySignatures: "allow-extension",
-    transform: { target: "node22" },
+    transform: { target: "node26" },
     output: {
       format: "cjs",
       strict: true,

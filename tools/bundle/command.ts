@@ -5,10 +5,8 @@
 export function commandStart(load: string): string {
   return `#!/usr/bin/env node
 const { node, bun, deno } = process.versions;
-const [major, minor] = node.split(".").map(Number);
-if (!bun && !deno && (major < 22 || (major === 22 && minor < 15) || (major === 23 && minor < 11))) {
-  const least = major === 23 ? "24" : "22.15";
-  console.error("Coterie does not run on Node.js " + node + ": install Node.js " + least + " or later.");
+if (!bun && !deno && parseInt(node, 10) < 26) {
+  console.error("Coterie does not run on Node.js " + node + ": install Node.js 26 or later.");
   process.exit(1);
 }
 ${load}

@@ -26,10 +26,8 @@ function standIn(builtin: string): string {
         ? `export function ${name}(...args) { return load().${name}(...args); }`
         : `export const ${name} = /* @__PURE__ */ member("${name}");`,
     );
-  // Node 22.0 has no `process.getBuiltinModule`.
-  return `import { createRequire } from "node:module";
-let loaded;
-const load = () => (loaded ??= createRequire(process.execPath)("${builtin}"));
+  return `let loaded;
+const load = () => (loaded ??= process.getBuiltinModule("${builtin}"));
 const member = (name) => load()[name];
 export default /* @__PURE__ */ load();
 ${members.join("\n")}`;

@@ -80,12 +80,12 @@ export async function bundle(folder: string): Promise<void> {
     input,
     cwd: folder,
     platform: "node",
-    // Other packages stay outside. The helpers for syntax that Node 22 lacks, such as `using`, come with the bundler.
-    external: (name) => !/^([.#\0]|node:|@oxc-project\/runtime)/.test(name) && !isAbsolute(name),
+    // Other packages stay outside.
+    external: (name) => !/^([.#\0]|node:)/.test(name) && !isAbsolute(name),
     resolve: { conditionNames: ["@coterie/source", "node", "import"] },
     tsconfig: false,
     checks: { moduleLevelDirective: false },
-    transform: { target: "node22" },
+    transform: { target: "node26" },
     preserveEntrySignatures: "strict",
     plugins: [ownUrls(folder), lazyBuiltins()],
     output: {

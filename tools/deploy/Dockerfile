@@ -2,7 +2,7 @@
 #
 #   docker build -t coterie-server -f tools/deploy/Dockerfile .
 #   docker build -t coterie-etcd --build-arg SERVER=etcd -f tools/deploy/Dockerfile .
-FROM node:24-slim AS build
+FROM node:26-slim AS build
 WORKDIR /source
 COPY . .
 RUN npm run --silent pack
@@ -14,7 +14,7 @@ RUN ln -s node_modules/.bin/coterie-${SERVER} server
 # The manual's commands, such as `coterie status`, also work in the container.
 RUN if [ "${SERVER}" = server ]; then ln -s coterie-server node_modules/.bin/coterie; fi
 
-FROM node:24-slim
+FROM node:26-slim
 COPY --from=build /coterie /coterie
 ENV PATH=/coterie/node_modules/.bin:$PATH
 # A new volume gets the owner of the folder where it is mounted.

@@ -13,7 +13,7 @@ import { download, generation, installation, readJson, unlessCurrent } from "./s
 const pnpm = `pnpm@${readJson("package.json").devEngines.packageManager.version}`;
 
 /** The Node that the sources require. */
-const least = { major: 26, minor: 0 };
+const least = 26;
 /** On Linux, installing the workspace also installs Node. On other systems, `findNode` installs Node from npm. */
 const workspaceNode = join(root, "node_modules/.bin/node");
 /** A link, so that `npx nx` can ask pnpm for its version. */
@@ -89,14 +89,13 @@ export async function findNode() {
   const system = `${process.platform}-${process.arch}`;
   const isMusl = process.platform === "linux" && !process.report.getReport().header.glibcVersionRuntime;
   if (["linux-x64", "linux-arm64"].includes(system) && !isMusl) return workspaceNode;
-  const [major, minor] = process.versions.node.split(".").map(Number);
-  if (major > least.major || (major === least.major && minor >= least.minor)) return process.execPath;
+  if (Number.parseInt(process.versions.node, 10) >= least) return process.execPath;
   const from = nodePackages[system];
   if (from === undefined)
     return end(
-      `this is Node ${process.versions.node}, but Node ${least.major}.${least.minor} or newer is required: install it from https://nodejs.org`,
+      `this is Node ${process.versions.node}, but Node ${least} or newer is required: install it from https://nodejs.org`,
     );
-  const what = `getting Node ${least.major} from npm, in addition to the installed Node`;
+  const what = `getting Node ${least} from npm, in addition to the installed Node`;
   return await unlessCurrent(download("node", from), () =>
     runPackage(what, from, ["node", "--print", "process.execPath"]),
   );

@@ -81,6 +81,6 @@ export function closure(name: string, packages: readonly Package[]): string[] {
   return [...reached].sort();
 }
 
-/** The `engines.node` of every package. The early releases of 23 are older than 22.15. */
-export const supportedNode = ">=22.15 <23 || >=23.11";
-export const oldestNode = "22.15.0";
+/** The `engines.node` of every package. */
+export const supportedNode = ">=26";
+export const oldestNode = "26.0.0";

@@ -6,7 +6,7 @@ runs:
   steps:
     - uses: actions/setup-node@v6
       with:
-        node-version: 24
+        node-version: 26
         package-manager-cache: false
     - run: npm install --global "pnpm@$(node --print 'require("./package.json").devEngines.packageManager.version')" && pnpm install --frozen-lockfile
       shell: bash

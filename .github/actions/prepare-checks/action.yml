@@ -6,7 +6,7 @@ runs:
   steps:
     - uses: actions/setup-node@v6
       with:
-        node-version: 24
+        node-version: 26
     - name: Install an npm that has `npm trust`
       run: npm install --global "npm@^11.15.0"
       shell: bash

@@ -2,14 +2,14 @@
 # Build it in the repository's root:
 #
 #   docker build -t coterie -f apps/cluster/deploy/Dockerfile .
-FROM node:24-slim AS build
+FROM node:26-slim AS build
 WORKDIR /source
 COPY . .
 RUN npm run --silent pack
 WORKDIR /coterie
 RUN npm install --omit=dev --no-audit --no-fund /source/out/packages/coterie-[0-9]*.tgz
 
-FROM node:24-slim
+FROM node:26-slim
 COPY --from=build /coterie /coterie
 ENV PATH=/coterie/node_modules/.bin:$PATH
 # A new volume gets the owner of the folder where it is mounted.

@@ -210,7 +210,7 @@ test("on a platform without a prebuilt Node, the error names the version to inst
   t.deepEqual([code, out], [1, ""]);
   t.is(
     err,
-    "coterie: this is Node 20.9.0, but Node 24.2 or newer is required: install it from https://nodejs.org\n",
+    "coterie: this is Node 20.9.0, but Node 26 or newer is required: install it from https://nodejs.org\n",
   );
 });
 
@@ -218,7 +218,7 @@ test("on macOS a newer Node is installed from npm [slow]", async (t) => {
   const { launchOn } = await clone(t);
   const { code, out, err } = await launchOn(machine("darwin"), "get", "a");
   t.deepEqual([code, out], [0, "get,a\n"], err);
-  t.regex(err, /getting Node 24 from npm/);
+  t.regex(err, /getting Node 26 from npm/);
 });
 
 test("the sources are bundled again after a change, and run unbundled if bundling fails [slow]", async (t) => {

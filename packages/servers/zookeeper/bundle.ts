@@ -13,7 +13,7 @@ await build({
   bundle: true,
   platform: "node",
   format: "cjs",
-  target: "node22",
+  target: "node26",
   conditions: ["@coterie/source"],
   external: ["zeromq"],
   keepNames: true,

@@ -15,17 +15,14 @@ function outputOf(versions) {
 }
 
 test("the commands and the library refuse the versions that engines excludes, with the same sentence", (t) => {
-  t.is(JSON.parse(readFileSync(join(root, "package.json"), "utf8")).engines.node, ">=22.15 <23 || >=23.11");
-  for (const node of ["8.17.0", "20.20.2", "22.2.0", "22.14.0", "23.0.0", "23.10.0"])
+  t.is(JSON.parse(readFileSync(join(root, "package.json"), "utf8")).engines.node, ">=26");
+  for (const node of ["8.17.0", "20.20.2", "24.21.0", "25.9.0"])
     t.deepEqual(outputOf({ node }), [t.throws(() => checkNode({ node })).message, 1]);
   const others = [
     { node: "22.6.0", bun: "1.5.0" },
     { node: "20.11.1", deno: "2.9.6" },
   ];
-  for (const versions of [
-    ...["22.15.0", "23.11.0", "24.0.0", "100.0.0"].map((node) => ({ node })),
-    ...others,
-  ]) {
+  for (const versions of [...["26.0.0", "100.0.0"].map((node) => ({ node })), ...others]) {
     t.notThrows(() => checkNode(versions));
     t.deepEqual(outputOf(versions), []);
   }

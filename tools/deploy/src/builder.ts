@@ -63,7 +63,7 @@ export class Builder {
     const pairs = words.map((word) => word.split(/=(.*)/) as [string, string?]);
     switch (keyword) {
       case "FROM":
-        if (words[0] !== "node:24-slim")
+        if (words[0] !== "node:26-slim")
           throw new Error(`The trial has no substitute for the image ${words[0]}.`);
         return { name: words[2] };
       case "ARG": {
@@ -95,7 +95,7 @@ export class Builder {
     }
   }
 
-  /** The substitute for node:24-slim: a minimal Debian, this machine's Node 24 and npm, and the user `node`. */
+  /** The substitute for node:26-slim: a minimal Debian, this machine's Node 26 and npm, and the user `node`. */
   async #base(): Promise<Image> {
     const debian = await this.#once("debian", (folder) =>
       run(["debootstrap", "--variant=minbase", "bookworm", folder, "https://deb.debian.org/debian"]),

@@ -52,7 +52,7 @@ export async function client(testbed: Testbed): Promise<void> {
 
 /** For a Node.js that is too old. A command must print nothing but the sentence. */
 export async function refusal(testbed: Testbed): Promise<void> {
-  const sentence = String.raw`Coterie does not run on Node\.js [\d.]+: install Node\.js 22\.15 or later\.`;
+  const sentence = String.raw`Coterie does not run on Node\.js [\d.]+: install Node\.js 26 or later\.`;
   for (const { manifest } of await publishedPackages(root))
     for (const file of Object.values(manifest.bin ?? {})) {
       const command = testbed.start(join("node_modules", manifest.name, file), ["--help"]);

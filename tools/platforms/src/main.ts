@@ -10,13 +10,13 @@ import { buildPackages, createProject } from "./project.ts";
 import { runtimeNamed } from "./runtimes.ts";
 import { Testbed } from "./testbed.ts";
 
-const promised = [`node${oldestNode}`, "node24.0.0", "newest", "bun", "deno"];
+const promised = [`node${oldestNode}`, "newest", "bun", "deno"];
 
 const usage = `npm run platforms -- [RUNTIME...] [--only TEXT] [--folder FOLDER] [--no-build]
 
-RUNTIME     node22, an exact version such as node22.15.0, newest, bun or deno, all installed from npm; current, the Node
-            that runs npm; wine, Node 22 for Windows under the installed Wine; or the path of a program that takes Node's
-            arguments. Default: ${promised.join(" ")}, and a check that Node 18 and 20 are refused
+RUNTIME     node26, an exact version such as node26.0.0, newest, bun or deno, all installed from npm; current, the Node
+            that runs npm; or the path of a program that takes Node's arguments.
+            Default: ${promised.join(" ")}, and a check that Node 24 is refused
 --only      runs only the checks whose names contain TEXT; may be given several times
 --folder    installs into FOLDER and keeps it, with the output of every process
 --no-build  uses the packages as they were last built`;
@@ -87,7 +87,7 @@ function table(columns: readonly (readonly string[])[]): string {
 }
 
 const runtimes = (positionals.length > 0 ? positionals : promised).map(runtimeNamed);
-const tooOld = positionals.length > 0 ? [] : ["node18", "node20"].map(runtimeNamed);
+const tooOld = positionals.length > 0 ? [] : [runtimeNamed("node24")];
 const project = values.folder ? resolve(values.folder) : mkdtempSync(join(tmpdir(), "coterie-platforms-"));
 try {
   if (!values["no-build"]) buildPackages();

@@ -49,8 +49,6 @@ export async function createProject(folder: string, runtimes: readonly Runtime[]
     "--no-fund",
     "--prefer-offline",
   ];
-  // npm installs a package for another operating system only by force.
-  if (runtimes.some(({ name }) => name === "wine")) flags.push("--force");
   run(folder, "npm", "install", "--prefix", folder, ...flags);
   cpSync(join(import.meta.dirname, "../programs"), join(folder, "programs"), { recursive: true });
   writeExamples(join(folder, "programs"));

@@ -28,7 +28,7 @@ export class Testbed implements AsyncDisposable {
     this.#folder = mkdtempSync(join(project, "run-"));
   }
 
-  /** `file` is relative to the project. The output goes to a file, because Wine cannot pass pipes to Node. */
+  /** `file` is relative to the project. The output goes to a file. */
   start(file: string, args: readonly string[] = [], env: Readonly<Record<string, string>> = {}): Program {
     if (this.#isDisposed) throw new Error("the test has ended");
     const log = this.#logOf(this.#programs.length);

@@ -1,5 +1,5 @@
 // A program like a new user's first one: a counter that is replicated on three processes. Each process prints the total that it
-// reads. Runs on Node 22.
+// reads.
 import { fork } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { createServer } from "node:net";

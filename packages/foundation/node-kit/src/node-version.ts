@@ -11,6 +11,3 @@ export function checkNode(
   if (!node || bun || deno) return;
   if (Number.parseInt(node, 10) < 26) throw new UnsupportedNodeError(node, "26");
 }
-
-// A Node.js without this function would fail while it loads the services, before any of them can check.
-if (!globalThis.process?.getBuiltinModule) checkNode();

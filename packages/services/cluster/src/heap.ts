@@ -2,7 +2,7 @@ import { getHeapStatistics } from "node:v8";
 import type { Space } from "./core/quota.ts";
 
 /** V8's limit includes up to this much for young objects, which cannot hold a state. */
-const youngBytes = 192 * 2 ** 20;
+const youngBytes = 96 * 2 ** 20;
 
 /** The memory that running requests may take. The rest of the heap is for their copies, the state and the program. */
 export const requestMemoryBytes = (): number => heapSpace().bytes / 4;

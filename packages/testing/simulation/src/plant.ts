@@ -47,7 +47,7 @@ export function plant(bug: PlantedBug): Planted {
     );
   let took = false;
   if (module.registerHooks === undefined)
-    throw new PlantError(`${bug.name}: planting a bug requires module hooks: use Node.js 22.15 or later`);
+    throw new PlantError(`${bug.name}: planting a bug requires module hooks: use Node.js`);
   module.registerHooks({
     load(loaded, context, next) {
       const result = next(loaded, context);

@@ -153,7 +153,6 @@ kind(
 
 import * as zlib from "node:zlib";
 
-/** Only algorithms that this version of Node.js has; zstd was added in 22.15. */
 const compressors: Record<string, Compression> = {
   deflate: {
     compress: (bytes) => zlib.deflateRawSync(bytes),
@@ -163,12 +162,10 @@ const compressors: Record<string, Compression> = {
     compress: (bytes) => zlib.brotliCompressSync(bytes),
     decompress: (bytes, bytesMax) => zlib.brotliDecompressSync(bytes, { maxOutputLength: bytesMax }),
   },
-  ...(zlib.zstdCompressSync !== undefined && {
-    zstd: {
-      compress: (bytes) => zlib.zstdCompressSync(bytes),
-      decompress: (bytes, bytesMax) => zlib.zstdDecompressSync(bytes, { maxOutputLength: bytesMax }),
-    },
-  }),
+  zstd: {
+    compress: (bytes) => zlib.zstdCompressSync(bytes),
+    decompress: (bytes, bytesMax) => zlib.zstdDecompressSync(bytes, { maxOutputLength: bytesMax }),
+  },
 };
 
 for (const [name, compression] of Object.entries(compressors))

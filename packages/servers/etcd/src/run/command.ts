@@ -7,7 +7,6 @@ import { configurationOf } from "./flags.ts";
 import { layout, startMember } from "./member.ts";
 import { checkRootPassword } from "./setting-notices.ts";
 import { usage } from "./usage.ts";
-import { limitYoungHeap } from "./young-heap.ts";
 
 async function main(args: readonly string[], { warn, start }: ServerProcess): Promise<void> {
   const [first, ...others] = args;
@@ -18,7 +17,6 @@ async function main(args: readonly string[], { warn, start }: ServerProcess): Pr
   for (const notice of configuration.notices) warn(notice);
   const { path: data, isNew } = dataFolderOf(configuration.data, warn);
   checkRootPassword(configuration.rootPassword ?? "", isNew, warn);
-  limitYoungHeap();
   const { address, consoleUrl } = await startMember({ ...configuration, data }, start);
   console.log(`etcd clients can connect to ${address}.`);
   console.log(`The data is in ${resolve(data)}`);

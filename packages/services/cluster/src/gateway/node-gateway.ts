@@ -63,8 +63,6 @@ const removedDrainMs = 250;
 const catchUpMs = 1_000;
 /** The node continues to catch up for later clients. */
 const catchUpMsMax = 600_000;
-/** Early releases of Node.js 24 and older ones read modules in their thread pool, which may be full when the first client comes. */
-const importsNeedPool = /^(2[23]|24\.(1?\d|20))\./.test(process.versions.node);
 
 /** Serves this node's clients. */
 export class NodeGateway implements Disposable {
@@ -100,7 +98,6 @@ export class NodeGateway implements Disposable {
 
   constructor(parts: GatewayParts) {
     this.#parts = parts;
-    if (importsNeedPool) void Promise.allSettled([import("ws"), import("../http/api.ts")]);
     this.tokens = tokensThrough(tokenCall(parts.tokens, localAccess));
     const { host, membership } = parts.cluster;
     const spread = (): void => this.#gateway?.spread();

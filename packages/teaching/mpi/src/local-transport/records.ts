@@ -1,7 +1,6 @@
 import { BinaryReader } from "@bufbuild/protobuf/wire";
 import { FastWriter } from "@coterie/host";
 import { Frame } from "../gen/mpi.ts";
-import { expectBuffer } from "./gc-tuning.ts";
 
 // The data format on a socket between two processes on one machine: records with a type (one byte), a length and, for the first
 // two types, content. A frame is sent without its payload, which follows in parts.
@@ -97,7 +96,6 @@ class NumberReader extends BinaryReader {
 
 /** Allocates a separate buffer outside of Node's pool, because the program becomes the buffer's owner. */
 function newBody(length: number): Uint8Array {
-  expectBuffer(length);
   return new Uint8Array(Buffer.allocUnsafeSlow(length).buffer);
 }
 

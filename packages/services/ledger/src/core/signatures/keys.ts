@@ -137,7 +137,7 @@ function importKey(kind: KeyKind, create: () => KeyObject): KeyObject {
     return create();
   } catch (cause) {
     if (kind !== "ml-dsa-44") throw cause;
-    throw new LedgerOptionError("This version of Node has no ML-DSA-44. Use the latest Node 24, or later.", {
+    throw new LedgerOptionError("This runtime has no ML-DSA-44. Use an official build of Node.js.", {
       cause,
     });
   }
