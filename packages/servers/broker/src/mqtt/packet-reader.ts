@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { type Packet, type Parser, parser } from "mqtt-packet";
+import { type Packet, type Parser, parser, parserErrorCodes } from "mqtt-packet";
 import { MqttRefusal, reason } from "./reasons.ts";
 
 /** The parts of the parser that its types do not show. */
@@ -75,20 +75,18 @@ export class PacketReader {
   #checked(packet: Packet): Packet | MqttRefusal {
     if (this.#isTooLarge(packet.length ?? 0)) return this.#tooLarge();
     const will = packet.cmd === "connect" ? packet.will : undefined;
-    // The parser returns a list for a repeated property, and null, false or -1 for an incomplete one.
+    // The parser returns a list for a repeated property.
     for (const part of [packet, will] as ({ readonly properties?: object } | undefined)[])
       for (const [name, value] of Object.entries(part?.properties ?? {}))
-        if (Array.isArray(value) || value === null || value === -1 || (value === false && !isFlag(name)))
-          return new MqttRefusal(reason.protocolError, `The property ${name} is repeated or incomplete.`);
+        if (Array.isArray(value))
+          return new MqttRefusal(reason.protocolError, `The property ${name} is repeated.`);
     return packet;
   }
 }
 
-const isFlag = (name: string): boolean => /Indicator$|Information$/.test(name);
-
 function refusalOf(error: unknown): MqttRefusal {
-  const { message } = error as Error;
-  return message === "Invalid protocol version"
+  const { code, message } = error as Error & { readonly code?: string };
+  return code === parserErrorCodes.UNSUPPORTED_PROTOCOL_VERSION
     ? new MqttRefusal(reason.unsupportedProtocolVersion, "Use MQTT 3.1, 3.1.1 or 5.")
     : new MqttRefusal(reason.malformedPacket, message);
 }
