@@ -96,7 +96,7 @@ async function chunksOf(options: BuildOptions): Promise<OutputChunk[]> {
     input: join(folder, "src/index.ts"),
     cwd: root,
     platform: "node",
-    external: (name) => !/^([.#\0]|@coterie\/)/.test(name) && !isAbsolute(name),
+    external: (name) => !/^([.#\0]|@coterie\/|@oxc-project\/runtime)/.test(name) && !isAbsolute(name),
     resolve: { conditionNames: ["@coterie/source", "node", "import"] },
     tsconfig: false,
     // The packages' index files also re-export the code of a node. A file counts only if the client uses one of its exports.

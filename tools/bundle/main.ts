@@ -80,8 +80,8 @@ export async function bundle(folder: string): Promise<void> {
     input,
     cwd: folder,
     platform: "node",
-    // Other packages stay outside.
-    external: (name) => !/^([.#\0]|node:)/.test(name) && !isAbsolute(name),
+    // Other packages stay outside. The bundler brings its own helpers, such as the one for a template with `</script`.
+    external: (name) => !/^([.#\0]|node:|@oxc-project\/runtime)/.test(name) && !isAbsolute(name),
     resolve: { conditionNames: ["@coterie/source", "node", "import"] },
     tsconfig: false,
     checks: { moduleLevelDirective: false },
