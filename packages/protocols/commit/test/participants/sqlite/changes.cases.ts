@@ -199,3 +199,19 @@ test("REPLACE removes each row whose binary key is invalid as text", async (t) =
   await participant.commit(id(1));
   t.deepEqual(rows("SELECT name FROM x ORDER BY id"), [["a!"], ["b!"]]);
 });
+
+test("REPLACE of a row whose key is invalid UTF-16 is refused", async (t) => {
+  for (const kind of ["", "WITHOUT ROWID"]) {
+    const { participant, query } = await open(
+      t,
+      `PRAGMA encoding = 'UTF-16le'; CREATE TABLE x (id TEXT PRIMARY KEY, name UNIQUE) ${kind};
+       INSERT INTO x VALUES (CAST(x'ff0061dc' AS TEXT), 'a'), ('valid', 'b')`,
+    );
+    await query(1, "REPLACE INTO x VALUES ('new', 'a')");
+    await query(1, "UPDATE x SET name = 'c' WHERE id = 'new'");
+    await t.throwsAsync(participant.prepare(id(1), []), { message: /REPLACE has removed/ });
+    await participant.abort(id(1));
+    await query(2, "REPLACE INTO x VALUES ('new', 'b')");
+    t.is(await participant.prepare(id(2), []), "yes");
+  }
+});

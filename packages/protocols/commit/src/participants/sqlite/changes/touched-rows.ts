@@ -14,7 +14,7 @@ export class TouchedRows {
   readonly #rowids: Set<Cell> = new Set();
   readonly #keys: Map<string, readonly Cell[]> = new Map();
   #after: Rows = new Map();
-  /** How many rows without a key were not touched. Undefined if the transaction cannot have removed one unnoticed. */
+  /** How many rows that REPLACE could remove unnoticed were not touched. Undefined if there can be none. */
   #untouched: number | undefined;
 
   constructor(connection: Connection, table: Table) {
@@ -46,7 +46,7 @@ export class TouchedRows {
     const before = this.#read();
     if (this.#untouched !== undefined && this.#untouched !== this.#countUntouched(before))
       throw new OptionError(
-        `REPLACE has removed a row of ${name} that has no primary key, which SQLite does not report. Use ON CONFLICT DO UPDATE, or give each row a key.`,
+        `REPLACE has removed a row of ${name} that has no valid primary key, which SQLite does not report. Use ON CONFLICT DO UPDATE, or give each row a key.`,
       );
     const rows: RowChange[] = [];
     for (const [id, row] of before) rows.push(...this.#changesOf(row, this.#after.get(id)));
@@ -109,15 +109,21 @@ export class TouchedRows {
     return rows;
   }
 
-  /** Neither a trigger nor the session reports a row without a key that REPLACE removes for another UNIQUE value. */
+  /**
+   * Only the session reports a row that REPLACE removes for another UNIQUE value. It omits a row without a key, and changes a key
+   * that is invalid UTF-16.
+   */
   #countUntouched(touched: Rows): number | undefined {
     const { name, sql, rowid, key, columns } = this.table;
     const others = `SELECT count(*) FROM pragma_index_list(?, 'main') WHERE "unique" AND origin <> 'pk'`;
-    if (!rowid || this.#connection.value(others, name) === 0) return undefined;
-    const where =
-      key.length > 0 ? `WHERE ${key.map((i) => `${quoted(columns[i]!)} IS NULL`).join(" OR ")}` : "";
-    const [all] = this.#connection.prepare(`SELECT count(*) FROM ${sql} ${where}`, false).all()[0];
-    return all - [...touched.values()].filter((row) => !isWhole(this.#keyOf(row))).length;
+    if (this.#connection.value(others, name) === 0) return undefined;
+    const count = (where: string): number =>
+      this.#connection.prepare(`SELECT count(*) FROM ${sql} ${where}`, false).all()[0][0];
+    if (key.length === 0 || this.#connection.value("PRAGMA encoding") !== "UTF-8")
+      return count("") - touched.size;
+    if (!rowid) return undefined;
+    const keyless = count(`WHERE ${key.map((i) => `${quoted(columns[i]!)} IS NULL`).join(" OR ")}`);
+    return keyless - [...touched.values()].filter((row) => !isWhole(this.#keyOf(row))).length;
   }
 }
 
