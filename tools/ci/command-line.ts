@@ -6,9 +6,9 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { packageFolders, root } from "../launch/projects.mjs";
+import { root } from "../launch/projects.mjs";
 import { renewSections } from "./generated-sections.ts";
-import { sourceFiles } from "./source-files.ts";
+import { packagesWithSources, sourceFiles } from "./source-files.ts";
 import { variableProblems, variablesIn } from "./variables.ts";
 
 /** The parts of Commander's classes that this check reads. */
@@ -133,7 +133,7 @@ async function commandProblems(file: string): Promise<string[]> {
   return problems;
 }
 
-const sources = [...packageFolders().values(), "apps/cluster"]
+const sources = [...packagesWithSources(), "apps/cluster"]
   .flatMap((folder) => [...sourceFiles(join(root, folder, "src"), /\.ts$/)])
   .map((file) => readFileSync(file, "utf8"))
   .filter((text) => /COTERIE_|AWS_/.test(text));

@@ -2,9 +2,9 @@
 // description, a page that is out of date, and documents that name a code that does not exist. `--write` updates the page.
 import { readFileSync, writeFileSync } from "node:fs";
 import { basename, join, relative, sep } from "node:path";
-import { packageFolders, projectFolders, root } from "../launch/projects.mjs";
+import { projectFolders, root } from "../launch/projects.mjs";
 import { Catalog, type ErrorCode, outcomes, type Source } from "./error-codes.ts";
-import { documentPaths, sourceFiles } from "./source-files.ts";
+import { documentPaths, packagesWithSources, sourceFiles } from "./source-files.ts";
 
 const page = "docs/reference/errors.md";
 const marker = "<!-- Generated from the source: node tools/ci/error-page.ts --write -->\n";
@@ -88,7 +88,7 @@ function read(projects: readonly string[], inside = "."): Source[] {
 }
 
 if (import.meta.main) {
-  const sources = read([...packageFolders().values()], "src");
+  const sources = read(packagesWithSources(), "src");
   // The files named errors.ts come first, because they have each package's most common errors.
   const isMain = ({ path }: Source): number => Number(path.endsWith("/src/errors.ts"));
   const { codes, problems } = new Catalog(sources.toSorted((a, b) => isMain(b) - isMain(a)));

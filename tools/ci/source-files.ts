@@ -1,6 +1,6 @@
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { root } from "../launch/projects.mjs";
+import { packageFolders, root } from "../launch/projects.mjs";
 
 /** The files and folders that have documents for users. */
 export const documentPaths: readonly string[] = [
@@ -12,6 +12,10 @@ export const documentPaths: readonly string[] = [
   "apps",
   "packages",
 ];
+
+/** The folders of the packages that have `src`. The package `coterie` is built from the others. */
+export const packagesWithSources = (): string[] =>
+  [...packageFolders()].filter(([name]) => name !== "coterie").map(([, folder]) => folder);
 
 /** Folders with installed, built, generated or recorded files. */
 const skipped = new Set(["node_modules", "dist", "out-tsc", "gen", "golden"]);
