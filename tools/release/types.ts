@@ -20,7 +20,7 @@ const older: readonly Setting[] = [
 /** Compiles a program that uses the package `name`, which is installed in `folder`. It does not use `skipLibCheck`. */
 export async function tryTypes(name: string, folder: string): Promise<void> {
   const options = ["--no-audit", "--no-fund", "--prefer-offline"];
-  await run("npm", ["install", "typescript@5.9", "@types/node@24", ...options], { cwd: folder });
+  await run("npm", ["install", "typescript@5.9", "@types/node@26", ...options], { cwd: folder });
   const program = await readFile(packagePath("client", "test/services.types.ts"), "utf8");
   for (const [extension, module, resolution] of name === "@coterie/client" ? [...modern, ...older] : modern) {
     const file = `services.${extension}`;
