@@ -42,7 +42,7 @@ export function declineUpgrade(request: IncomingMessage, stream: Duplex, head: B
   const serve = (): void => {
     if (!stream.writable) return;
     if (socket._httpMessage) return void socket._httpMessage.once("close", serve);
-    if (stream !== socket || request.readableLength > 0) return serveParsed(server, request, stream);
+    if (stream !== socket) return serveParsed(server, request, stream);
     parseAgain(server, request, head);
     stream.off("error", ignore);
   };
@@ -57,7 +57,7 @@ function parseAgain(server: Server, request: IncomingMessage, head: Buffer): voi
     i % 2 === 0 && name.toLowerCase() !== "upgrade" ? [`${name}:${rawHeaders[i + 1]}\r\n`] : [],
   );
   const start = Buffer.from(`${method} ${url} HTTP/${httpVersion}\r\n${lines.join("")}\r\n`, "latin1");
-  socket.unshift(Buffer.concat([start, head]));
+  socket.unshift(Buffer.concat([start, ...bodyOf(request), head]));
   // The response before this request may have started the timer for idle connections.
   socket.setTimeout(0);
   const event = "encrypted" in socket ? "secureConnection" : "connection";
@@ -67,7 +67,16 @@ function parseAgain(server: Server, request: IncomingMessage, head: Buffer): voi
   else server.emit(event, socket);
 }
 
-/** Node.js has begun to parse the request's body, so the request cannot be parsed again. It is its connection's last. */
+/** The body of a request that Node.js has parsed to its end, in the framing that its headers name. */
+function bodyOf(request: IncomingMessage): Buffer[] {
+  const pieces: Buffer[] = [];
+  for (let piece = request.read(); piece !== null; piece = request.read()) pieces.push(piece);
+  if (request.headers["transfer-encoding"] === undefined) return pieces;
+  const chunks = pieces.flatMap((piece) => [`${piece.length.toString(16)}\r\n`, piece, "\r\n"]);
+  return [...chunks, "0\r\n\r\n"].map((part) => Buffer.from(part));
+}
+
+/** Node.js is still parsing the request's body, so the request cannot be parsed again. It is its connection's last. */
 function serveParsed(server: Server, request: IncomingMessage, stream: Duplex): void {
   const { socket, headers } = request;
   const response = new (process.getBuiltinModule("node:http").ServerResponse)(request);

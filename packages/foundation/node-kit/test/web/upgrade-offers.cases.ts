@@ -30,24 +30,35 @@ const offer = "Connection: Upgrade\r\nUpgrade: h2c\r\n";
 const post = (headers, body) =>
   `POST / HTTP/1.1\r\nHost: a\r\n${headers}Content-Length: ${body.length}\r\n\r\n${body}`;
 
-test("requests with a declined offer arrive once, with their bodies, and leave no listeners", async (t) => {
-  const { server, port, bodies } = await echoServer(t);
+async function postOffer(port, agent, body, more) {
+  const headers = { connection: "Upgrade", upgrade: "h2c", ...more };
+  const sent = request({ host: "127.0.0.1", port, agent, method: "POST", headers });
+  if (more.expect) await once(sent, "continue");
+  const [response] = await once(sent.end(body), "response");
+  return text(response);
+}
+
+test("requests with a declined offer arrive once, with their bodies", async (t) => {
+  const { port, bodies } = await echoServer(t);
   const agent = new Agent({ keepAlive: true, maxSockets: 1 });
+  for (const more of [{}, { "transfer-encoding": "chunked" }, { expect: "100-continue" }])
+    for (const body of ["", "é", "x".repeat(300_000)])
+      t.true((await postOffer(port, agent, body, more)) === `<${body}>`);
+  t.is(bodies.length, 9);
+});
+
+test("short requests with a declined offer keep their connection, and leave no listeners", async (t) => {
+  const { server, send } = await echoServer(t);
   const counts = [];
-  server.on("connection", (socket) => socket.on("close", () => {}));
   server.on("request", ({ socket }) =>
     counts.push(socket.eventNames().flatMap((name) => socket.listeners(name)).length),
   );
-  for (const more of [{}, { "transfer-encoding": "chunked" }, { expect: "100-continue" }])
-    for (const body of ["", "é", "x".repeat(300_000)]) {
-      const headers = { connection: "Upgrade", upgrade: "h2c", ...more };
-      const sent = request({ host: "127.0.0.1", port, agent, method: "POST", headers });
-      if (more.expect) await once(sent, "continue");
-      const [response] = await once(sent.end(body), "response");
-      t.true((await text(response)) === `<${body}>`);
-    }
-  t.is(bodies.length, 9);
-  t.is(counts[8], counts[2]);
+  const chunked = (chunks) =>
+    `POST / HTTP/1.1\r\nHost: a\r\n${offer}Transfer-Encoding: chunked\r\n\r\n${chunks}0\r\n\r\n`;
+  const requests = [post(offer, ""), post(offer, "a"), chunked(""), chunked("1\r\nb\r\n2\r\ncd\r\n")];
+  const responses = await send(requests.join("") + post(`${offer}Connection: close\r\n`, "e"));
+  t.deepEqual(responses.match(/<.*?>/g), ["<>", "<a>", "<>", "<bcd>", "<e>"]);
+  t.is(counts[4], counts[1]);
 });
 
 test("a declined offer waits for the response before it", async (t) => {
