@@ -2,7 +2,7 @@ import { OptionError } from "@coterie/host";
 import { receivedQuery } from "./portable-query.ts";
 import type { PostgresOperation } from "./postgres/postgres-session.ts";
 
-const blank = /(?:\s|;|--.*(?:\n|$)|\/\*(?:[^*]|\*(?!\/))*\*\/)*/.source;
+const blank = /(?:\s|;|--[^\n]*(?:\n|$)|\/\*(?:[^*]|\*(?!\/))*\*\/)*/.source;
 /** `ROLLBACK TO` a savepoint does not end the transaction. */
 const end =
   /(?:(?:COMMIT|END|ABORT|ROLLBACK)\b(?!\s+(?:(?:WORK|TRANSACTION)\s+)?TO\b)|PREPARE\s+TRANSACTION\b)/.source;

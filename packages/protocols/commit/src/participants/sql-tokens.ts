@@ -6,10 +6,10 @@ export type Dialect = "postgres" | "mysql";
 
 const patterns: Readonly<Record<Dialect, RegExp>> = {
   postgres:
-    /\s+|--.*|\/\*|[eE]'(?<escaped>[^'\\]*(?:(?:\\[\s\S]|'')[^'\\]*)*)'|'(?<plain>[^']*(?:''[^']*)*)'|"(?<name>[^"]*(?:""[^"]*)*)"|(?<tag>\$(?:[^\W\d]\w*)?\$)(?<body>[\s\S]*?)\k<tag>|\$(?<parameter>\d+)|(?<word>[\w\x80-\uffff][\w$\x80-\uffff]*|::|\S)/y,
+    /\s+|--[^\n\r]*|\/\*|[eE]'(?<escaped>[^'\\]*(?:(?:\\[\s\S]|'')[^'\\]*)*)'|'(?<plain>[^']*(?:''[^']*)*)'|"(?<name>[^"]*(?:""[^"]*)*)"|(?<tag>\$(?:[^\W\d]\w*)?\$)(?<body>[\s\S]*?)\k<tag>|\$(?<parameter>\d+)|(?<word>[\w\x80-\uffff][\w$\x80-\uffff]*|::|\S)/y,
   // The server runs the content of a comment that begins with an exclamation mark.
   mysql:
-    /\s+|(?:#|--(?=\s)).*|\/\*M?!\d*|\/\*[\s\S]*?\*\/|'(?<escaped>[^'\\]*(?:(?:\\[\s\S]|'')[^'\\]*)*)'|"(?<body>[^"\\]*(?:(?:\\[\s\S]|"")[^"\\]*)*)"|`(?<name>[^`]*(?:``[^`]*)*)`|(?<word>[\w$\x80-\uffff]+|\S)/y,
+    /\s+|(?:#|--(?=\s))[^\n]*|\/\*M?!\d*|\/\*[\s\S]*?\*\/|'(?<escaped>[^'\\]*(?:(?:\\[\s\S]|'')[^'\\]*)*)'|"(?<body>[^"\\]*(?:(?:\\[\s\S]|"")[^"\\]*)*)"|`(?<name>[^`]*(?:``[^`]*)*)`|(?<word>[\w$\x80-\uffff]+|\S)/y,
 };
 
 /** `values` replace PostgreSQL's parameters. */

@@ -5,7 +5,8 @@ import { awaitEarlierCommits } from "../../src/participants/earlier-commits.ts";
 import { TableEngines } from "../../src/participants/mysql/table-engines.ts";
 import { copyValues, resultFor } from "../../src/participants/portable-query.ts";
 import { statementsOf } from "../../src/participants/postgres/setting-changes.ts";
-import { checkQuery } from "../../src/participants/query.ts";
+import { checkStatements } from "../../src/participants/postgres/statements.ts";
+import { checkQuery, isBlank } from "../../src/participants/query.ts";
 import { accessOf } from "../../src/participants/statement-access.ts";
 import { FakePostgres } from "../support/fake-servers.ts";
 
@@ -76,6 +77,18 @@ test("a statement reads plainly unless it writes or locks all that it reads", (t
       t.false(accessOf(text, dialect).readsPlainly, text);
   }
   t.true(accessOf("SELECT 'a\\' FOR UPDATE' FROM `a` # FOR UPDATE", "mysql").readsPlainly);
+});
+
+test("a comment ends where its database ends it", (t) => {
+  for (const comment of ["-- a\r\n", "-- a\u2028b\n"]) {
+    t.throws(() => checkQuery({ text: `${comment}COMMIT` }), { name: "OptionError" });
+    t.true(isBlank(comment));
+    t.deepEqual(localNames(`${comment}SET a.b = 1; ${comment}SET LOCAL a.c = 1`), ["a.c"]);
+  }
+  for (const text of ["-- a\rCOMMIT", "/* a /* b */ c */ COMMIT", "SELECT 1; -- a\u2028b\nEND"])
+    t.throws(() => checkStatements(text), { name: "OptionError" }, text);
+  t.true(accessOf("SELECT * FROM a -- b\u2028FOR UPDATE", "postgres").readsPlainly);
+  t.true(accessOf("SELECT * FROM a -- b\rFOR UPDATE", "mysql").readsPlainly);
 });
 
 const wire = (value) => JSON.parse(JSON.stringify(value));

@@ -4,7 +4,7 @@ import { type Ask, errorNumberOf } from "./mysql-pool.ts";
 import { namedDatabases } from "./named-databases.ts";
 
 const target =
-  /^(?:\s|\/\*[\s\S]*?\*\/|(?:#|--\s).*\n)*(?:INSERT|REPLACE|UPDATE|DELETE)(?:\s+(?:LOW_PRIORITY|HIGH_PRIORITY|DELAYED|QUICK|IGNORE|INTO|FROM)\b)*\s*(?:(`[^`]+`|[\w$]+)\s*\.\s*)?(`[^`]+`|[\w$]+)/i;
+  /^(?:\s|\/\*[\s\S]*?\*\/|(?:#|--(?=\s))[^\n]*\n)*(?:INSERT|REPLACE|UPDATE|DELETE)(?:\s+(?:LOW_PRIORITY|HIGH_PRIORITY|DELAYED|QUICK|IGNORE|INTO|FROM)\b)*\s*(?:(`[^`]+`|[\w$]+)\s*\.\s*)?(`[^`]+`|[\w$]+)/i;
 const safeMax = 65_536;
 /** The name is an alias, or the database or table is missing or hidden from this user. */
 const notShown: readonly unknown[] = [1044, 1049, 1109, 1142, 1146];

@@ -16,7 +16,7 @@ export interface Statement {
 }
 
 /** Does not match the SET of an UPDATE, because reading a long text takes time. */
-const maySet = /set_config|SET\s+LOCAL|SET\b(?<=(?:^|;|\*\/|--.*[\n\r])\s*(?:RE)?SET)/i;
+const maySet = /set_config|SET\s+LOCAL|SET\b(?<=(?:^|;|\*\/|--[^\n\r]*[\n\r])\s*(?:RE)?SET)/i;
 
 /** The settings that have a syntax of their own. */
 const phrases: Readonly<Record<string, string>> = {

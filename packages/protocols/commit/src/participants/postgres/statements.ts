@@ -1,13 +1,12 @@
 import { checkQuery } from "../query.ts";
-
-/** Comments, strings with and without escapes, quoted names, dollar-quoted strings, and words, which may contain `$`. */
-const tokens =
-  /--.*|\/\*[\s\S]*?\*\/|[eE]'(?:[^'\\]|\\[\s\S]|'')*'|'[^']*'|"[^"]*"|(\$(?:[^\W\d]\w*)?\$)[\s\S]*?\1|([\w][\w$]*)/g;
+import { tokensOf } from "../sql-tokens.ts";
 
 /** Throws `OptionError` if any statement of the text would end the transaction. PostgreSQL runs all of them. */
 export function checkStatements(text: string): void {
-  if (!text.includes(";")) return;
-  const bare = text.replace(tokens, (_token, _tag, word?: string) => word ?? " ");
+  if (!/\b(?:COMMIT|END|ABORT|ROLLBACK|PREPARE)\b/i.test(text)) return;
+  const bare = tokensOf(text, "postgres")
+    .map((token) => (typeof token === "string" ? token : "''"))
+    .join(" ");
   // The body of such a function contains semicolons, and ends with END.
   for (const statement of bare.replace(/\bBEGIN\s+ATOMIC\b[\s\S]*?;\s*END\b/gi, " ").split(";"))
     checkQuery({ text: statement });
