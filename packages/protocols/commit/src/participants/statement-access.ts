@@ -15,6 +15,7 @@ const wordsOf = (text: string): ReadonlySet<unknown> => new Set(text.split(" "))
 const writing = wordsOf("insert update delete replace");
 /** Other statements, such as CALL, may do anything. */
 const readable = wordsOf("select with values ( set reset show savepoint release rollback lock notify");
+const beginsQuery = wordsOf("select with values table");
 const afterTables = wordsOf("where group having window order limit returning set union intersect except for");
 /** The words before a parenthesis that call no function of the user. */
 const builtIn = wordsOf(
@@ -62,12 +63,25 @@ function accessOfStatement(tokens: readonly Token[]): Access {
     if (name !== undefined) subqueries.add(name);
     readsPlainly ||= tables > 0 && locks !== "all" && !(locks === "some" && sources === 1);
   };
+  /** Where the latest entry of a FROM begins. */
+  let sourceAt = -1;
+  const addSource = (at: number): void => {
+    const [scope, first] = [scopes.at(-1)!, tokens[at]];
+    sourceAt = at;
+    scope.isInTables = true;
+    scope.sources++;
+    if (first === "(" || first === "lateral" || first === "unnest" || subqueries.has(textOf(first))) return;
+    // `FOR UPDATE` does not lock what a function reads.
+    if (tokens[at + 1] === "(") readsPlainly = true;
+    else scope.tables++;
+  };
   for (const [at, token] of tokens.entries()) {
     const [scope, before, next] = [scopes.at(-1)!, tokens[at - 1], tokens[at + 1]];
     if (token === "(") {
       const name = textOf(before);
       calls ||= /^[^\s\p{P}\p{S}]|^_/u.test(name) && !builtIn.has(name) && !name.includes("_advisory_");
       scopes.push({ sources: 0, tables: 0, name: before === "as" ? textOf(tokens[at - 2]) : undefined });
+      if (at === sourceAt && !beginsQuery.has(next)) addSource(at + 1);
     } else if (token === ")") close(scopes.pop()!);
     else if (token === "union" || token === "intersect" || token === "except") {
       close(scope);
@@ -79,14 +93,7 @@ function accessOfStatement(tokens: readonly Token[]): Access {
       scope.isQuery = true;
       mayWrite ||= token !== "select";
     } else if (afterTables.has(token)) scope.isInTables = false;
-    else if (beginsSource(scope, token, before)) {
-      scope.isInTables = true;
-      scope.sources++;
-      const isTable = next !== "(" && next !== "lateral" && !subqueries.has(textOf(next));
-      // `FOR UPDATE` does not lock what a function reads.
-      if (isTable && tokens[at + 2] === "(" && next !== "unnest") readsPlainly = true;
-      else if (isTable && next !== "unnest") scope.tables++;
-    }
+    else if (beginsSource(scope, token, before)) addSource(at + 1);
   }
   for (const scope of scopes) close(scope);
   locks ||= mayWrite;

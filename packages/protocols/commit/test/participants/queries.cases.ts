@@ -59,6 +59,8 @@ test("a statement reads plainly unless it writes or locks all that it reads", (t
       "UPDATE a JOIN b USING (id) SET a.n = b.n",
       "DELETE FROM a USING b",
       "TABLE a",
+      "SELECT * FROM (a)",
+      "SELECT * FROM (((SELECT 1) AS one, a))",
       "CALL report()",
     ])
       t.true(accessOf(text, dialect).readsPlainly, text);
@@ -71,6 +73,7 @@ test("a statement reads plainly unless it writes or locks all that it reads", (t
       "SELECT f(n), m FROM a JOIN b USING (id) ORDER BY n, m FOR NO KEY UPDATE",
       "SELECT * FROM a ORDER BY n, m FOR SHARE OF a",
       "SELECT * FROM a LOCK IN SHARE MODE",
+      "SELECT * FROM ((SELECT n, m FROM a FOR UPDATE)) AS one",
       "SELECT pg_advisory_xact_lock(hashtext('a'))",
       "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE; LOCK TABLE a",
     ])
