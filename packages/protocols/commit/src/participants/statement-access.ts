@@ -10,16 +10,25 @@ export interface Access {
   readonly mayWrite: boolean;
 }
 
-const wordsOf = (text: string): ReadonlySet<unknown> => new Set(text.split(" "));
+const wordsOf = (text: string): ReadonlySet<unknown> => new Set(text.split(/\s+/));
 
 const writing = wordsOf("insert update delete replace");
 /** Other statements, such as CALL, may do anything. */
 const readable = wordsOf("select with values ( set reset show savepoint release rollback lock notify");
 const beginsQuery = wordsOf("select with values table");
 const afterTables = wordsOf("where group having window order limit returning set union intersect except for");
-/** The words before a parenthesis that call no function of the user. */
+/** The words before a parenthesis that call no function of the user, and read no table. */
 const builtIn = wordsOf(
-  "select from join on using where and or not in any all exists as values over by when then else union cast coalesce nullif count sum min max avg now concat lower upper set_config current_setting nextval currval lastval last_insert_id row_count found_rows pg_notify hashtext hashtextextended get_lock release_lock",
+  `select from join lateral on using where and or not in any all exists as values over filter by when then else union array row
+  cast convert coalesce nullif ifnull if greatest least count sum min max avg abs ceil floor round mod random rand
+  now clock_timestamp current_timestamp utc_timestamp unix_timestamp to_timestamp date date_add date_sub date_trunc extract
+  concat concat_ws format length lower upper replace substr substring trim to_char md5 sha2 sha256 encode decode hex unhex
+  gen_random_uuid uuid_generate_v4 uuidv4 uuidv7 uuid uuid_short uuid_to_bin bin_to_uuid nextval currval lastval last_insert_id
+  unnest generate_series string_to_array array_agg string_agg json_agg jsonb_agg to_json to_jsonb json_array json_object json_table
+  json_build_object json_each json_each_text json_array_elements json_array_elements_text json_to_recordset json_populate_recordset
+  jsonb_build_object jsonb_each jsonb_each_text jsonb_array_elements jsonb_array_elements_text jsonb_to_recordset jsonb_populate_recordset
+  set_config current_setting version database current_database current_schema connection_id pg_backend_pid txid_current
+  row_count found_rows sleep pg_sleep pg_notify hashtext hashtextextended get_lock release_lock`,
 );
 
 /** One level of parentheses. */
@@ -70,16 +79,15 @@ function accessOfStatement(tokens: readonly Token[]): Access {
     sourceAt = at;
     scope.isInTables = true;
     scope.sources++;
-    if (first === "(" || first === "lateral" || first === "unnest" || subqueries.has(textOf(first))) return;
+    if (first === "(" || first === "lateral" || subqueries.has(textOf(first))) return;
     // `FOR UPDATE` does not lock what a function reads.
-    if (tokens[at + 1] === "(") readsPlainly = true;
+    if (tokens[at + 1] === "(") readsPlainly ||= !builtIn.has(first);
     else scope.tables++;
   };
   for (const [at, token] of tokens.entries()) {
     const [scope, before, next] = [scopes.at(-1)!, tokens[at - 1], tokens[at + 1]];
     if (token === "(") {
-      const name = textOf(before);
-      calls ||= /^[^\s\p{P}\p{S}]|^_/u.test(name) && !builtIn.has(name) && !name.includes("_advisory_");
+      calls ||= mayCallUser(tokens, at - 1);
       scopes.push({ sources: 0, tables: 0, name: before === "as" ? textOf(tokens[at - 2]) : undefined });
       if (at === sourceAt && !beginsQuery.has(next)) addSource(at + 1);
     } else if (token === ")") close(scopes.pop()!);
@@ -99,6 +107,15 @@ function accessOfStatement(tokens: readonly Token[]): Access {
   locks ||= mayWrite;
   // Like a trigger, a function in a statement that writes or locks is part of that.
   return { readsPlainly: readsPlainly || (calls && !locks), mayLock: locks || calls, mayWrite };
+}
+
+/** Takes the position of the token before a parenthesis. */
+function mayCallUser(tokens: readonly Token[], at: number): boolean {
+  const [name, before] = [textOf(tokens[at]), tokens[at - 1]];
+  // An alias or a type follows these.
+  if (before === "as" || before === "::") return false;
+  if (before === "." && textOf(tokens[at - 2]) !== "pg_catalog") return true;
+  return /^[^\s\p{P}\p{S}]|^_/u.test(name) && !builtIn.has(name) && !name.includes("_advisory_");
 }
 
 /** `FOR KEY SHARE` does not count, because it waits for no change of other columns. */

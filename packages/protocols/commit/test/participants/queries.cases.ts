@@ -51,6 +51,8 @@ test("a statement reads plainly unless it writes or locks all that it reads", (t
       "SELECT * FROM a UNION SELECT * FROM b FOR UPDATE",
       "SELECT * FROM a; SELECT * FROM b FOR UPDATE",
       "SELECT balance(7)",
+      "SELECT shop.length(7)",
+      "SELECT * FROM generate_series(1, (SELECT max(n) FROM a))",
       "SELECT * FROM balances(7) FOR UPDATE",
       "WITH a AS (SELECT * FROM a) UPDATE b SET n = 1 FROM a",
       "INSERT INTO a SELECT * FROM b",
@@ -75,6 +77,8 @@ test("a statement reads plainly unless it writes or locks all that it reads", (t
       "SELECT * FROM a LOCK IN SHARE MODE",
       "SELECT * FROM ((SELECT n, m FROM a FOR UPDATE)) AS one",
       "SELECT pg_advisory_xact_lock(hashtext('a'))",
+      "SELECT gen_random_uuid(), uuid(), pg_catalog.md5('a'), CAST(1 AS decimal(5, 2))",
+      "INSERT INTO a SELECT n FROM generate_series(1, 3) AS series (n)",
       "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE; LOCK TABLE a",
     ])
       t.false(accessOf(text, dialect).readsPlainly, text);
