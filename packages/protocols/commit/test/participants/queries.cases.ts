@@ -17,6 +17,7 @@ const localNames = (text: string, values?: unknown[]) =>
 
 test("a local setting is noticed in each spelling", (t) => {
   t.deepEqual(localNames("SELECT set_config($1, $2, $3)", ["App.Tenant", "x", "t"]), ["app.tenant"]);
+  t.deepEqual(localNames("SELECT set_config('a.b', set_config('a.c', 'x', true), true)"), ["a.b", "a.c"]);
   for (const [name, text] of [
     ["app.tenant", '/* a /* b */ c */ set -- d\n local "App"."Tenant" to secret'],
     ["app.tenant", "SELECT ';'; SET LOCAL \"app.tenant\"='secret';"],

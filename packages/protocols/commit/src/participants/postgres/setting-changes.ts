@@ -18,6 +18,9 @@ export interface Statement {
 /** Does not match the SET of an UPDATE, because reading a long text takes time. */
 const maySet = /set_config|SET\s+LOCAL|SET\b(?<=(?:^|;|\*\/|--[^\n\r]*[\n\r])\s*(?:RE)?SET)/i;
 
+/** The functions that return the same if the transaction begins again. */
+const repeatable = /^(?:set_config|current_setting|cast|coalesce|nullif|concat|lower|upper)$/;
+
 /** The settings that have a syntax of their own. */
 const phrases: Readonly<Record<string, string>> = {
   "session authorization": "session_authorization",
@@ -81,8 +84,8 @@ function statementWithCalls(tokens: readonly Token[]): Statement {
         value,
         isLocal: !/^\s*(?:f|false|n|no|off|0)\s*$/i.test(isLocal ?? "false"),
       });
-      at += 1 + given.length + given.flat().length;
-    } else if (tokens[at] === "(" || tokens[at] === "from") onlySets = false;
+    } else if (tokens[at] === "from" || (tokens[at] === "(" && !repeatable.test(textOf(tokens[at - 1]))))
+      onlySets = false;
   }
   return { changes, onlySets: onlySets && changes.length > 0 };
 }

@@ -236,3 +236,12 @@ onPostgres("a deferred trigger sees the settings of its write, or the transactio
   await on(1).query(read);
   await participant.commitAlone(id(1));
 });
+
+onPostgres("a setting's computed value is not computed again for a plain read", async (t) => {
+  const { participant, on } = await open(t);
+  await on(1).query("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ");
+  const { rows } = await on(1).query("SELECT set_config('app.id', gen_random_uuid()::text, true) AS id");
+  const later = await on(1).query("SELECT current_setting('app.id') AS id FROM tally");
+  await participant.abort(id(1));
+  t.deepEqual(later.rows, rows);
+});
