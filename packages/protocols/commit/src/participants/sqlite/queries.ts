@@ -2,13 +2,7 @@
 import { OptionError } from "@coterie/host";
 import { isBlank } from "../query.ts";
 import type { Connection } from "./connection.ts";
-
-const token =
-  /--.*|\/\*[\s\S]*?(?:\*\/|$)|'[^']*'|"[^"]*"|`[^`]*`|\[[^\]]*\]|\?\d*|[:@#]?[\w$\x80-\uffff]+|[^\s;]/g;
-
-function tokensOf(text: string): string[] {
-  return (text.match(token) ?? []).filter((one) => !one.startsWith("--") && !one.startsWith("/*"));
-}
+import { tokensOf } from "./tokens.ts";
 
 /** Returns the query's rows. Throws `OptionError`, or the error of SQLite. */
 export function runQuery(connection: Connection, text: string, values: unknown): unknown[] {

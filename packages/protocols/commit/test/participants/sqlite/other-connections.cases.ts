@@ -147,3 +147,52 @@ test("a table that another connection has dropped or replaced blocks no migratio
     );
   }
 });
+
+test("until the decision, other connections cannot write the tables that a transaction has read", async (t) => {
+  const schema = `CREATE TABLE Shows (id INTEGER PRIMARY KEY, open); CREATE INDEX opened ON shows (open);
+    CREATE VIEW listed AS SELECT * FROM shows; CREATE TABLE seats (n); CREATE TABLE holds (n); CREATE TABLE other (n);
+    CREATE TRIGGER checks BEFORE INSERT ON holds BEGIN SELECT count(*) FROM shows; END`;
+  const write = "INSERT INTO shows VALUES (1, 1)";
+  for (const text of [
+    "INSERT INTO seats SELECT id FROM shows WHERE open",
+    "/* only the index */ SELECT 1 FROM listed, json_each('[]') WHERE open = 1",
+    "INSERT INTO holds VALUES (1)",
+    "UPDATE shows SET open = 0",
+    "DELETE FROM shows",
+    "SELECT * FROM shows, coterie_promises, sqlite_schema",
+  ]) {
+    const { admin, end } = await prepared(t, schema, text, "INSERT INTO seats VALUES (1)");
+    t.throws(() => admin.exec(write), locked, text);
+    admin.exec("INSERT INTO other VALUES (1)");
+    await end();
+    admin.exec(write);
+  }
+  const copy = [
+    "CREATE TEMP TABLE c AS SELECT id FROM shows",
+    "DROP TABLE c",
+    "INSERT INTO seats VALUES (1)",
+  ];
+  const { admin } = await prepared(t, schema, ...copy);
+  t.throws(() => admin.exec(write), locked);
+});
+
+test("a full-text index locks the tables and views that lead to it", async (t) => {
+  const schema = `CREATE TABLE x (n); CREATE TABLE other (n); CREATE TABLE pages (word);
+    CREATE VIRTUAL TABLE words USING fts5(word); CREATE VIRTUAL TABLE search USING fts5(word, content = pages);
+    CREATE VIEW entry AS SELECT word FROM words;
+    CREATE TRIGGER indexes INSTEAD OF INSERT ON entry BEGIN INSERT INTO words VALUES (NEW.word); END`;
+  for (const [text, direct] of [
+    ["INSERT INTO entry VALUES ('apple')", "INSERT INTO entry VALUES ('pear')"],
+    ["INSERT INTO x SELECT count(*) FROM words('pear')", "INSERT INTO entry VALUES ('pear')"],
+    ["INSERT INTO x SELECT count(word) FROM search", "INSERT INTO pages VALUES ('pear')"],
+  ]) {
+    const { admin, connect, start } = sharedFile(t, schema);
+    const { participant, query } = await start("a", "shop", connect({ defensive: false }));
+    await query(1, text);
+    await participant.prepare(id(1), []);
+    t.throws(() => admin.exec(direct), locked, text);
+    admin.exec("INSERT INTO other VALUES (1)");
+    await participant.commit(id(1));
+    admin.exec(direct);
+  }
+});

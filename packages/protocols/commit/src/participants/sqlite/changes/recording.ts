@@ -4,6 +4,7 @@ import { getOrCreate } from "../../../core/maps.ts";
 import { type Connection, quoted, type SqliteDatabase } from "../connection.ts";
 import type { Cell } from "./cells.ts";
 import { readChangeset } from "./changeset.ts";
+import { footprintsOf } from "./footprint.ts";
 import { type Changes, replay } from "./replay.ts";
 import { hasReplace, type SchemaWatch } from "./schema-watch.ts";
 import { readSequences, type Sequences, sequenceChanges } from "./sequences.ts";
@@ -33,12 +34,15 @@ function unsupported(what: string): OptionError {
 
 /** Notes what the open transaction touches, and turns that into the changes of its vote. */
 export class Recording implements Disposable {
+  /** The tables that the queries may have read or written. Known after `readResult`. */
+  usedTables: readonly string[] = [];
   readonly #connection: Connection;
   readonly #watch: SchemaWatch;
   readonly #session: Session;
   readonly #outerSessions: readonly Session[];
   /** The rows of the main database that triggers have reported, by table. */
   readonly #addresses: Map<string, Cell[][]> = new Map();
+  readonly #texts: Set<string> = new Set();
   readonly #header: readonly number[];
   readonly #sequences: Sequences | undefined;
   readonly #outerState: string;
@@ -76,6 +80,7 @@ export class Recording implements Disposable {
       [number, number],
     ];
     this.#changedRows = total;
+    this.#texts.add(text);
     this.#mayReplace ||= hasReplace(text);
     // `changes()` refers to the last statement that changed rows, which may be an earlier statement.
     return total === before ? 0 : latest;
@@ -95,6 +100,8 @@ export class Recording implements Disposable {
   /** Reads what the transaction has written, before its rollback. Returns false if it has only read. Throws if a vote cannot hold it. */
   readResult(): boolean {
     this.#checkSupported();
+    const footprints = footprintsOf(this.#connection, [...this.#texts]);
+    this.usedTables = footprints.flatMap(({ tables }) => tables);
     const touched = new Map<string, TouchedRows>();
     const rowsOf = (name: string): TouchedRows => getOrCreate(touched, name, () => this.#rowsOf(name));
     for (const { name, key, rows } of readChangeset(this.#connection, this.#session.changeset()))

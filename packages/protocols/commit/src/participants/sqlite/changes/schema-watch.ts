@@ -6,9 +6,6 @@ import { tableOf } from "./tables.ts";
 /** `address` is the row's implicit rowid, or else its key. It is empty outside the main database. */
 export type RowListener = (home: string, table: string, ...address: Cell[]) => void;
 
-/** One column of a foreign key. `to` is null if it refers to the primary key. */
-export type Link = readonly [child: string, from: string, parent: string, to: string | null];
-
 /** A connection has one SQL function, however many participants have used it. */
 const listeners: WeakMap<SqliteDatabase, RowListener | undefined> = new WeakMap();
 const isWatcher = "type = 'trigger' AND name GLOB 'coterie watch *'";
@@ -17,7 +14,6 @@ const isWatcher = "type = 'trigger' AND name GLOB 'coterie watch *'";
 export class SchemaWatch {
   /** The names of all databases of the connection. */
   homes: readonly string[] = [];
-  links: readonly Link[] = [];
   /** The tables outside the main database that cannot have triggers. */
   outerTables: readonly (readonly [home: string, name: string])[] = [];
   /** Whether a trigger or a constraint may resolve a conflict with REPLACE. */
@@ -81,10 +77,6 @@ export class SchemaWatch {
       this.mayReplace = this.homes.map((home) => this.#definitionsOf(home)).some(hasReplace);
       this.#dropTriggers();
       this.#createTriggers();
-      this.links = connection.rows(
-        `SELECT t.name, k."from", k."table", k."to" FROM main.sqlite_schema AS t, pragma_foreign_key_list(t.name, 'main') AS k
-         WHERE t.type = 'table'`,
-      ) as unknown[] as Link[];
       const definitions = new Map(this.homes.map((home) => [home, this.#definitionsOf(home)]));
       connection.exec("COMMIT");
       this.#definitions = definitions;

@@ -1,0 +1,42 @@
+// Learns from EXPLAIN what a query may read or write. An authorizer could report that too, but would replace the user's.
+import { getOrCreate } from "../../../core/maps.ts";
+import { type Connection, quoted } from "../connection.ts";
+import { tokensOf } from "../tokens.ts";
+
+/** Includes what the query's views, triggers and foreign keys use. */
+export interface Footprint {
+  /** The tables of the main database, including virtual ones. */
+  readonly tables: readonly string[];
+}
+
+/** Any other statement may take effect when it is explained, or change what the names in the other queries mean. */
+const explainable = /^(select|values|with|insert|replace|update|delete|savepoint|release|rollback)$/i;
+
+/** Must be called in the queries' transaction, with its session: without one, a DELETE may open no table. */
+export function footprintsOf(connection: Connection, texts: readonly string[]): Footprint[] {
+  const objects = connection.rows(
+    "SELECT rootpage, tbl_name FROM main.sqlite_schema WHERE type IN ('table', 'index')",
+  );
+  const owners = new Map(objects as [number, string][]);
+  const explain = (text: string) => connection.prepare(`EXPLAIN ${text}`, false).all();
+  // EXPLAIN names a virtual table only by its address. A function such as `json_each` is not in the schema.
+  const virtuals = new Map<string, string | undefined>();
+  const virtualAt = (address: string): string | undefined =>
+    connection
+      .rows("SELECT name FROM pragma_table_list WHERE schema = 'main' AND type = 'virtual'")
+      .flat()
+      .find((name) => explain(`SELECT 1 FROM main.${quoted(name)}`).some((step) => step[5] === address));
+  const footprintOf = (text: string): Footprint => ({
+    tables: explain(text).flatMap(([, opcode, , page, home, detail]) => {
+      if (opcode === "VOpen" || opcode === "VUpdate")
+        return getOrCreate(virtuals, detail, () => virtualAt(detail)) ?? [];
+      return (/^(OpenRead|OpenWrite|ReopenIdx)$/.test(opcode) && home === 0 && owners.get(page)) || [];
+    }),
+  });
+  try {
+    if (texts.every((text) => explainable.test(tokensOf(text)[0] ?? ""))) return texts.map(footprintOf);
+  } catch {
+    // Assuming that the queries use everything is always safe.
+  }
+  return [{ tables: objects.map(([, name]) => name) }];
+}
