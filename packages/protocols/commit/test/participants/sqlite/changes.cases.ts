@@ -215,3 +215,23 @@ test("REPLACE of a row whose key is invalid UTF-16 is refused", async (t) => {
     t.is(await participant.prepare(id(2), []), "yes");
   }
 });
+
+test("a vote counts a table's rows only if REPLACE can reach that table", async (t) => {
+  const schema = `CREATE TABLE x (n UNIQUE); INSERT INTO x VALUES (1); CREATE TABLE y (n);
+    CREATE TABLE z (n UNIQUE ON CONFLICT REPLACE); INSERT INTO z VALUES (1);
+    CREATE TRIGGER copies AFTER INSERT ON y BEGIN REPLACE INTO X VALUES (1); END`;
+  const { database, participant, query } = await open(t, schema);
+  const prepare = database.prepare.bind(database);
+  database.prepare = (text) => {
+    t.notRegex(text, /count\(\*\) FROM main."x"/);
+    return prepare(text);
+  };
+  for (const text of ["UPDATE x SET n = 2", "REPLACE INTO z VALUES (2)"]) await query(1, text);
+  t.is(await participant.prepare(id(1), []), "yes");
+  for (const texts of [
+    ["INSERT INTO y VALUES (1)"],
+    ["INSERT INTO z VALUES (1)"],
+    ["PRAGMA defer_foreign_keys = ON", "INSERT INTO y VALUES (1)"],
+  ])
+    t.regex((await refusalOf(t, schema, ...texts)) ?? "", /REPLACE has removed/, texts.join());
+});

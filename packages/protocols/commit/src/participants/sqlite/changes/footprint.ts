@@ -7,6 +7,8 @@ import { tokensOf } from "../tokens.ts";
 export interface Footprint {
   /** The tables of the main database, including virtual ones. */
   readonly tables: readonly string[];
+  /** The SQL that may run: that of the query, and of its triggers. */
+  readonly texts: readonly string[];
 }
 
 /** Any other statement may take effect when it is explained, or change what the names in the other queries mean. */
@@ -26,17 +28,24 @@ export function footprintsOf(connection: Connection, texts: readonly string[]): 
       .rows("SELECT name FROM pragma_table_list WHERE schema = 'main' AND type = 'virtual'")
       .flat()
       .find((name) => explain(`SELECT 1 FROM main.${quoted(name)}`).some((step) => step[5] === address));
-  const footprintOf = (text: string): Footprint => ({
-    tables: explain(text).flatMap(([, opcode, , page, home, detail]) => {
+  const triggers = connection.rows(
+    `SELECT '-- TRIGGER ' || name, sql FROM (SELECT * FROM main.sqlite_schema UNION ALL SELECT * FROM temp.sqlite_schema)
+     WHERE type = 'trigger' AND name NOT GLOB 'coterie watch *'`,
+  );
+  const footprintOf = (text: string): Footprint => {
+    const steps = explain(text);
+    const tables = steps.flatMap(([, opcode, , page, home, detail]) => {
       if (opcode === "VOpen" || opcode === "VUpdate")
         return getOrCreate(virtuals, detail, () => virtualAt(detail)) ?? [];
       return (/^(OpenRead|OpenWrite|ReopenIdx)$/.test(opcode) && home === 0 && owners.get(page)) || [];
-    }),
-  });
+    });
+    const details = new Set(steps.map((step) => step[5]));
+    return { tables, texts: [text, ...triggers.flatMap(([mark, sql]) => (details.has(mark) ? sql : []))] };
+  };
   try {
     if (texts.every((text) => explainable.test(tokensOf(text)[0] ?? ""))) return texts.map(footprintOf);
   } catch {
     // Assuming that the queries use everything is always safe.
   }
-  return [{ tables: objects.map(([, name]) => name) }];
+  return [{ tables: objects.map(([, name]) => name), texts: [...texts, ...triggers.map(([, sql]) => sql)] }];
 }

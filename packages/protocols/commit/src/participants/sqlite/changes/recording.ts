@@ -1,12 +1,12 @@
 import { OptionError } from "@coterie/host";
 import { errorText } from "@coterie/node-kit";
 import { getOrCreate } from "../../../core/maps.ts";
-import { type Connection, quoted, type SqliteDatabase } from "../connection.ts";
+import { type Connection, folded, quoted, type SqliteDatabase } from "../connection.ts";
 import type { Cell } from "./cells.ts";
 import { readChangeset } from "./changeset.ts";
 import { footprintsOf } from "./footprint.ts";
 import { type Changes, replay } from "./replay.ts";
-import { hasReplace, type SchemaWatch } from "./schema-watch.ts";
+import type { SchemaWatch } from "./schema-watch.ts";
 import { readSequences, type Sequences, sequenceChanges } from "./sequences.ts";
 import { tableOf } from "./tables.ts";
 import { TouchedRows } from "./touched-rows.ts";
@@ -32,6 +32,11 @@ function unsupported(what: string): OptionError {
   );
 }
 
+/** The function `replace()` resolves no conflict. */
+function hasReplace(sql: string): boolean {
+  return /replace\b(?!\s*\()/i.test(sql);
+}
+
 /** Notes what the open transaction touches, and turns that into the changes of its vote. */
 export class Recording implements Disposable {
   /** The tables that the queries may have read or written. Known after `readResult`. */
@@ -50,7 +55,6 @@ export class Recording implements Disposable {
   /** SQLite's count of changed rows after the last query. */
   #changedRows: number;
   #writesOutside = false;
-  #mayReplace: boolean;
   #touched: readonly TouchedRows[] = [];
   #finalSequences: Sequences | undefined;
 
@@ -62,7 +66,6 @@ export class Recording implements Disposable {
     this.#sequences = readSequences(connection);
     this.#outerState = this.#outerStateOf(watch.homes);
     this.#changedRows = this.#earlierRows = connection.value("SELECT total_changes()");
-    this.#mayReplace = watch.mayReplace;
     this.#session = connection.database.createSession();
     this.#outerSessions = watch.outerTables.map(([db, table]) =>
       connection.database.createSession({ db, table }),
@@ -81,7 +84,6 @@ export class Recording implements Disposable {
     ];
     this.#changedRows = total;
     this.#texts.add(text);
-    this.#mayReplace ||= hasReplace(text);
     // `changes()` refers to the last statement that changed rows, which may be an earlier statement.
     return total === before ? 0 : latest;
   }
@@ -110,7 +112,11 @@ export class Recording implements Disposable {
     for (const [name, addresses] of this.#addresses)
       for (const address of addresses) rowsOf(name).addAddress(address);
     this.#touched = [...touched.values()];
-    for (const rows of this.#touched) rows.readResult(this.#mayReplace);
+    const replaced = footprints
+      .flatMap(({ tables, texts }) => (texts.some(hasReplace) ? tables : []))
+      .map(folded);
+    for (const rows of this.#touched)
+      rows.readResult(replaced.includes(folded(rows.table.name)) || hasReplace(rows.table.definition));
     this.#finalSequences = readSequences(this.#connection);
     return touched.size > 0 || sequenceChanges(this.#sequences, this.#finalSequences, []).length > 0;
   }

@@ -16,8 +16,6 @@ export class SchemaWatch {
   homes: readonly string[] = [];
   /** The tables outside the main database that cannot have triggers. */
   outerTables: readonly (readonly [home: string, name: string])[] = [];
-  /** Whether a trigger or a constraint may resolve a conflict with REPLACE. */
-  mayReplace = false;
   readonly #connection: Connection;
   #versions = "";
   #definitions: ReadonlyMap<string, string> | undefined;
@@ -74,7 +72,7 @@ export class SchemaWatch {
     connection.inTransaction("DEFERRED", () => {
       this.homes = this.homesNow();
       // Reading a schema reloads it, and keeps it unchanged until the transaction ends.
-      this.mayReplace = this.homes.map((home) => this.#definitionsOf(home)).some(hasReplace);
+      for (const home of this.homes) this.#definitionsOf(home);
       this.#dropTriggers();
       this.#createTriggers();
       const definitions = new Map(this.homes.map((home) => [home, this.#definitionsOf(home)]));
@@ -138,9 +136,4 @@ function reporterOf(database: SqliteDatabase): (...values: Parameters<RowListene
     listeners.get(reference.deref()!)?.(...values);
     return null;
   };
-}
-
-/** The function `replace()` resolves no conflict. */
-export function hasReplace(sql: string): boolean {
-  return /replace\b(?!\s*\()/i.test(sql);
 }
