@@ -28,8 +28,10 @@ export function footprintsOf(connection: Connection, texts: readonly string[]): 
       .rows("SELECT name FROM pragma_table_list WHERE schema = 'main' AND type = 'virtual'")
       .flat()
       .find((name) => explain(`SELECT 1 FROM main.${quoted(name)}`).some((step) => step[5] === address));
+  // The schema stores a temporary trigger without the word TEMP.
   const triggers = connection.rows(
-    `SELECT '-- TRIGGER ' || name, sql FROM (SELECT * FROM main.sqlite_schema UNION ALL SELECT * FROM temp.sqlite_schema)
+    `SELECT '-- TRIGGER ' || name, sql FROM main.sqlite_schema WHERE type = 'trigger'
+     UNION ALL SELECT '-- TRIGGER ' || name, 'CREATE TEMP' || substr(sql, 7) FROM temp.sqlite_schema
      WHERE type = 'trigger' AND name NOT GLOB 'coterie watch *'`,
   );
   const footprintOf = (text: string): Footprint => {

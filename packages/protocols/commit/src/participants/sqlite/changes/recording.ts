@@ -2,6 +2,7 @@ import { OptionError } from "@coterie/host";
 import { errorText } from "@coterie/node-kit";
 import { getOrCreate } from "../../../core/maps.ts";
 import { type Connection, folded, quoted, type SqliteDatabase } from "../connection.ts";
+import { tokensOf } from "../tokens.ts";
 import type { Cell } from "./cells.ts";
 import { readChangeset } from "./changeset.ts";
 import { footprintsOf } from "./footprint.ts";
@@ -35,6 +36,13 @@ function unsupported(what: string): OptionError {
 /** The function `replace()` resolves no conflict. */
 function hasReplace(sql: string): boolean {
   return /replace\b(?!\s*\()/i.test(sql);
+}
+
+/** Such a trigger may run before the watch's own, and skip them. SQLite runs stored triggers after all temporary ones. */
+function stopsWatch(sql: string): boolean {
+  return /^create (temp|temporary|trigger (if not exists )?\W?temp)\b.* after .* raise \( ignore /is.test(
+    tokensOf(sql).join(" "),
+  );
 }
 
 /** Notes what the open transaction touches, and turns that into the changes of its vote. */
@@ -103,6 +111,8 @@ export class Recording implements Disposable {
   readResult(): boolean {
     this.#checkSupported();
     const footprints = footprintsOf(this.#connection, [...this.#texts]);
+    if (footprints.some(({ texts }) => texts.some(stopsWatch)))
+      throw unsupported("run a temporary AFTER trigger with RAISE(IGNORE)");
     this.usedTables = footprints.flatMap(({ tables }) => tables);
     const touched = new Map<string, TouchedRows>();
     const rowsOf = (name: string): TouchedRows => getOrCreate(touched, name, () => this.#rowsOf(name));
