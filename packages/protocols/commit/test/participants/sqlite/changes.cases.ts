@@ -247,3 +247,14 @@ test("a temporary trigger that could hide written rows is refused", async (t) =>
   for (const harmless of [trigger("", "AFTER"), trigger("TEMP", "BEFORE")])
     t.is(await refusalOf(t, tables + harmless, write), undefined, harmless);
 });
+
+test("a commit keeps the sign of a zero", async (t) => {
+  for (const table of ["n)", "n blob)", "n any) STRICT"]) {
+    const schema = `CREATE TABLE x (id INTEGER PRIMARY KEY, ${table}; INSERT INTO x VALUES (1, 0.0)`;
+    const { participant, query, rows } = await open(t, schema);
+    await query(1, "UPDATE x SET n = -0.0");
+    await participant.prepare(id(1), []);
+    await participant.commit(id(1));
+    t.deepEqual(rows("SELECT n FROM x"), [[-0]], table);
+  }
+});

@@ -100,9 +100,10 @@ export class Recording implements Disposable {
   mayWriteMain(): boolean {
     return (
       this.#changedRows - this.#earlierRows >= manyRows ||
-      this.#addresses.size > 0 ||
       this.#changedHeader() !== undefined ||
       this.#session.changeset().length > 0 ||
+      // With an integer key, the session has shown that the reported rows compare equal.
+      this.#addresses.keys().some((name) => tableOf(this.#connection, name)?.storedBy !== "integer key") ||
       sequenceChanges(this.#sequences, readSequences(this.#connection), []).length > 0
     );
   }

@@ -105,8 +105,11 @@ export class SchemaWatch {
   /** Undefined if the session reports all rows of the table. */
   #addressOf(name: string): ((row: string) => string[]) | undefined {
     const { storedBy, columns, key, rowid } = tableOf(this.#connection, name)!;
-    if (storedBy === "integer key") return undefined;
-    if (storedBy === "key") return (row) => key.map((i) => cellOf(`${row}.${quoted(columns[i]!)}`));
+    // The session takes -0.0 for 0.0. Only a column without affinity stores them differently.
+    const untyped =
+      "SELECT 1 FROM pragma_table_info(?, 'main') WHERE type IN ('', 'ANY') OR type LIKE '%BLOB%'";
+    if (storedBy === "integer key" && this.#connection.rows(untyped, name).length === 0) return undefined;
+    if (storedBy !== "rowid") return (row) => key.map((i) => cellOf(`${row}.${quoted(columns[i]!)}`));
     return (row) => (rowid ? [`${row}.${rowid}`] : []);
   }
 
