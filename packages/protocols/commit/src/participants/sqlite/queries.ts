@@ -46,8 +46,10 @@ function argumentsOf(tokens: readonly string[], values: unknown): unknown[] {
   if (!Array.isArray(values)) throw new OptionError("The values of a query must be an array.");
   const { names, count } = placeholdersOf(tokens);
   const hasNamed = isObject(values[0]) && (names.size > 0 || values.length > count);
+  const used = new Set([...names].flatMap((name) => [name, name.slice(1)]));
   const named = Object.entries(hasNamed ? values[0] : {}).map(
-    ([name, value]) => [name, exact(value)] as const,
+    // SQLite refuses the other fields, or ignores them with `allowUnknownNamedParameters`.
+    ([name, value]) => [name, used.has(name) ? exact(value) : null] as const,
   );
   const positional = Array.from(hasNamed ? values.slice(1) : values, exact);
   const given = new Set(named.map(([name]) => name));

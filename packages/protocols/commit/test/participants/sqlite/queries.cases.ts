@@ -1,5 +1,5 @@
 import test from "ava";
-import { id, open } from "./databases.ts";
+import { id, open, sharedFile } from "./databases.ts";
 
 test("nothing is committed after a query that has ended SQLite's transaction", async (t) => {
   const { participant, query, rows } = await open(t, "CREATE TABLE x (id INTEGER PRIMARY KEY)");
@@ -93,4 +93,14 @@ test("a change of PRAGMA foreign_keys is refused, because SQLite would ignore it
     await t.throwsAsync(query(1, text), { code: "COTERIE_OPTION", message: /connection of your own/ }, text);
   await query(1, "PRAGMA foreign_keys = ON");
   t.like((await query(1, "PRAGMA foreign_keys")).rows, [{ foreign_keys: 1 }]);
+});
+
+test("a field that the query does not use is left to the database's options", async (t) => {
+  const { connect, start } = sharedFile(t);
+  const operation = { text: "SELECT :a AS a", values: [{ a: 1, at: new Date(0), tags: [] }] };
+  const strict = (await start("a")).participant;
+  await t.throwsAsync(strict.perform(id(1), operation), { message: /Unknown named parameter/ });
+  await strict.abort(id(1));
+  const { participant } = await start("b", "shop", connect({ allowUnknownNamedParameters: true }));
+  t.like(await participant.perform(id(2), operation), { rows: [{ a: 1 }] });
 });
