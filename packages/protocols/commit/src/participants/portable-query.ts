@@ -60,7 +60,9 @@ function refuseValue(value: object): never {
 }
 
 const isScalar = (value: unknown): boolean =>
-  value instanceof Uint8Array || (Object(value) !== value && typeof value !== "symbol");
+  value instanceof Uint8Array ||
+  (value instanceof Date && value.constructor === Date) ||
+  (Object(value) !== value && typeof value !== "symbol");
 
 /**
  * `pg` sends an object as the result of its `toPostgres`, or else as JSON. SQLite has the same session, and takes its named values

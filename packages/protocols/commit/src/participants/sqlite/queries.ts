@@ -56,7 +56,7 @@ function argumentsOf(tokens: readonly string[], values: unknown): unknown[] {
   for (const name of names)
     if (!given.has(name) && !given.has(name.slice(1)))
       throw new OptionError(
-        `The query has no value for ${name}. Pass named values as one object, before the others.`,
+        `The query has no value for ${name}. Pass named values as one object of strings, numbers, bigints, bytes or null, before the others.`,
       );
   if (positional.length < count)
     throw new OptionError(

@@ -72,6 +72,8 @@ test("named values reach SQLite on another node", async (t) => {
   const values = [{ a: "x", b: Buffer.of(7), c: 2n ** 60n + 1n }, 4];
   const { rows } = await remote.query("SELECT :a || hex(:b) || (:c % 10) || ? AS joined", values);
   t.deepEqual(Object.values(rows[0]), ["x0774.0"]);
+  for (const a of [new Date(0), new Date(Number.NaN)])
+    await t.throwsAsync(remote.query("SELECT :a", [{ a }]), { message: /cannot store dates/ });
   await participant.abort(id(1));
 });
 
