@@ -51,7 +51,10 @@ const simpleWrite =
 export function accessOf(text: string, dialect: Dialect): Access {
   if (simpleWrite.test(text)) return { readsPlainly: false, mayLock: true, mayWrite: true };
   const all = split(tokensOf(text, dialect), 0, ";")
-    .filter((tokens) => tokens.length > 0)
+    // In MariaDB, BEGIN can start a block of statements.
+    .filter(
+      ([verb]) => verb !== undefined && !(dialect === "postgres" && (verb === "begin" || verb === "start")),
+    )
     .map(accessOfStatement);
   return {
     readsPlainly: all.some((one) => one.readsPlainly),

@@ -1,6 +1,6 @@
 import { OptionError } from "@coterie/host";
 import type { ConnectionQueue } from "../connection-queue.ts";
-import { type DatabaseServer, ignore } from "../database-server.ts";
+import { ignore } from "../database-server.ts";
 import type { DriverQuery } from "../driver-query.ts";
 import { awaitEarlierCommits } from "../earlier-commits.ts";
 import { locksExplicitly } from "../explicit-locks.ts";
@@ -11,11 +11,14 @@ import { resourceOf } from "../waits.ts";
 import type { Ask } from "./finish-prepared.ts";
 import { LocalSettings } from "./local-settings.ts";
 import type { PostgresClient, PostgresResult } from "./postgres-pool.ts";
-import { type Backend, isServerError, type Mark } from "./server.ts";
+import { type Backend, isServerError, type Mark, type Server } from "./server.ts";
 import { statementsOf } from "./setting-changes.ts";
 
 const preparedQuery = `SELECT string_agg(gid, ' ') AS gids, current_setting('transaction_isolation') AS level
   FROM pg_prepared_xacts WHERE database = current_database() AND gid LIKE 'coterie:%'`;
+
+/** At these levels, the first query takes the snapshot for all others. */
+const keepsSnapshot = /repeatable|serializable/;
 
 /** The query was not sent, so the connection is still usable. */
 class Refusal extends Error {}
@@ -58,8 +61,10 @@ export class Connection {
   readonly #pool: ConnectionQueue<PostgresClient>;
   readonly #claim: Claim;
   readonly #localSettings: LocalSettings = new LocalSettings();
-  /** The queries so far, while they have only changed settings. The transaction can then begin again unnoticed. */
+  /** The queries so far, while they can be repeated. The transaction can then begin again unnoticed. */
   #preamble: [text: string, values?: unknown[] | undefined][] | undefined = [];
+  /** LOCK TABLE has ended the preamble, and no query has used rows yet. */
+  #hasOnlyLocked = false;
 
   constructor(pool: ConnectionQueue<PostgresClient>, claim: Claim, prefix: string) {
     this.#pool = pool;
@@ -113,7 +118,7 @@ export class Connection {
 
   /** Sends a query of the user. `spans`: the transaction has used another participant. */
   perform(
-    server: DatabaseServer,
+    server: Server,
     host: ParticipantHost | undefined,
     { text, values, options, inner, explicitLocks = 0 }: DriverQuery,
     spans: boolean,
@@ -126,10 +131,10 @@ export class Connection {
     if (locks) this.#explicitLocks++;
     const access = spans ? accessOf(text, "postgres") : undefined;
     const waits = access?.readsPlainly || (isUnderLock && access?.mayLock);
-    const sets = statements.some(({ onlySets }) => onlySets);
+    const sets = statements.some(({ canRepeat }) => canRepeat);
     return this.#inTurn(async (client) => {
       const ask: Ask = (own, given) => {
-        if (this.#released || this.isAborted) throw new Refusal("The transaction has ended.");
+        this.#refuseIfEnded();
         return client.query(own, given);
       };
       const askAndRecord: Ask = (own, given) => {
@@ -139,29 +144,43 @@ export class Connection {
       await this.#localSettings.before(askAndRecord, inner, changes);
       if (waits) await this.#awaitEarlierCommits(server, host, ask, sets);
       const copied = values && [...values];
-      if (statements.every(({ onlySets }) => onlySets)) this.#preamble?.push([text, copied]);
-      else this.#preamble = undefined;
+      const others = statements.filter(({ canRepeat }) => !canRepeat);
+      if (others.length === 0) this.#preamble?.push([text, copied]);
+      else {
+        const isUnused = this.#preamble !== undefined || this.#hasOnlyLocked;
+        this.#hasOnlyLocked = isUnused && others.every(({ locksTable }) => locksTable);
+        this.#preamble = undefined;
+      }
       // `pg` also accepts an object. `PostgresClient` does not require that, because only `asPgPool` needs it.
       return ask(options === undefined ? text : ({ ...options, text } as unknown as string), copied);
     });
   }
 
+  #refuseIfEnded(): void {
+    if (this.#released || this.isAborted) throw new Refusal("The transaction has ended.");
+  }
+
   async #awaitEarlierCommits(
-    server: DatabaseServer,
+    server: Server,
     host: ParticipantHost | undefined,
     ask: Ask,
     sets: boolean,
   ): Promise<void> {
+    // The list would take the snapshot, and beginning again would release the table's lock. So another connection asks.
+    const isOutside =
+      this.#hasOnlyLocked &&
+      (sets || keepsSnapshot.test((await ask("SHOW transaction_isolation")).rows[0].transaction_isolation));
     let level = "";
     await awaitEarlierCommits(server, host, this.#claim, async () => {
-      const [row] = (await ask(preparedQuery)).rows;
+      this.#refuseIfEnded();
+      const [row] = (await (isOutside ? server.ask(preparedQuery) : ask(preparedQuery))).rows;
       level = row.level;
       const names: string[] = row.gids?.split(" ") ?? [];
       return names.map((name) => ({ name, transaction: name.split(":").slice(3).join(":") }));
     });
-    // At these levels, the first query takes the snapshot for all others. Even without a wait, a branch can commit
-    // between that snapshot and the list. A text that `sets` may choose the level, which no query must precede.
-    if (this.#preamble === undefined || !(sets || /repeatable|serializable/.test(level))) return;
+    // Even without a wait, a branch can commit between the snapshot and the list. A text that `sets` may choose the level,
+    // which no query must precede.
+    if (this.#preamble === undefined || !(sets || keepsSnapshot.test(level))) return;
     for (const [text, values] of [["ROLLBACK; BEGIN"], ...this.#preamble] as const) await ask(text, values);
   }
 

@@ -11,12 +11,18 @@ export interface SettingChange {
 
 export interface Statement {
   readonly changes: readonly SettingChange[];
-  /** The statement does nothing else, so the other settings do not matter to it. */
-  readonly onlySets: boolean;
+  /** It reads and writes no rows, and can run again unnoticed if the transaction begins again. */
+  readonly canRepeat: boolean;
+  /** LOCK TABLE takes no snapshot, but cannot run again without releasing its lock first. */
+  readonly locksTable?: boolean;
 }
 
 /** Does not match the SET of an UPDATE, because reading a long text takes time. */
 const maySet = /set_config|SET\s+LOCAL|SET\b(?<=(?:^|;|\*\/|--[^\n\r]*[\n\r])\s*(?:RE)?SET)/i;
+
+const usesRows = /^\s*(?:SELECT|INSERT|UPDATE|DELETE|WITH)\b/i;
+/** These take no snapshot, and a rollback undoes them. */
+const control = /^(?:begin|start|savepoint|release|rollback|show|notify|listen|unlisten)$/;
 
 /** The functions that return the same if the transaction begins again. */
 const repeatable = /^(?:set_config|current_setting|cast|coalesce|nullif|concat|lower|upper)$/;
@@ -32,16 +38,19 @@ const phrases: Readonly<Record<string, string>> = {
 
 /** Returns the statements of a text. Does not look into functions. */
 export function statementsOf(text: string, values: readonly unknown[] | undefined): Statement[] {
-  if (!maySet.test(text)) return [{ changes: [], onlySets: false }];
+  if (usesRows.test(text) && !maySet.test(text)) return [{ changes: [], canRepeat: false }];
   return split(tokensOf(text, "postgres", values), 0, ";")
     .filter((tokens) => tokens.length > 0)
-    .map((tokens) =>
-      tokens[0] === "set" || tokens[0] === "reset"
-        ? { changes: changesOfSet(tokens), onlySets: true }
-        : tokens[0] === "do"
-          ? { changes: changesInBlock(tokens, 0), onlySets: false }
-          : statementWithCalls(tokens),
-    );
+    .map(statementOf);
+}
+
+function statementOf(tokens: readonly Token[]): Statement {
+  const verb = textOf(tokens[0]);
+  if (verb === "set" || verb === "reset") return { changes: changesOfSet(tokens), canRepeat: true };
+  if (control.test(verb)) return { changes: [], canRepeat: true };
+  if (verb === "lock") return { changes: [], canRepeat: false, locksTable: true };
+  if (verb === "do") return { changes: changesInBlock(tokens, 0), canRepeat: false };
+  return statementWithCalls(tokens);
 }
 
 /** Finds the local changes that a `DO` block may make, also with the strings that it executes. */
@@ -73,7 +82,7 @@ function changesOfSet([verb, ...tokens]: readonly Token[]): SettingChange[] {
 function statementWithCalls(tokens: readonly Token[]): Statement {
   const changes: SettingChange[] = [];
   // These only store the call.
-  if (["create", "alter", "prepare"].includes(textOf(tokens[0]))) return { changes, onlySets: false };
+  if (["create", "alter", "prepare"].includes(textOf(tokens[0]))) return { changes, canRepeat: false };
   let onlySets = tokens[0] === "select";
   for (let at = 0; at < tokens.length; at++) {
     if (textOf(tokens[at]) === "set_config" && tokens[at + 1] === "(") {
@@ -87,7 +96,7 @@ function statementWithCalls(tokens: readonly Token[]): Statement {
     } else if (tokens[at] === "from" || (tokens[at] === "(" && !repeatable.test(textOf(tokens[at - 1]))))
       onlySets = false;
   }
-  return { changes, onlySets: onlySets && changes.length > 0 };
+  return { changes, canRepeat: onlySets && changes.length > 0 };
 }
 
 function argumentOf(tokens: readonly Token[]): string | undefined {

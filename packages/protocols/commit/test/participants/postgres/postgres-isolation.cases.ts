@@ -245,3 +245,36 @@ onPostgres("a setting's computed value is not computed again for a plain read", 
   await participant.abort(id(1));
   t.deepEqual(later.rows, rows);
 });
+
+onPostgres("after statements that take no snapshot, a plain read takes it after its wait", async (t) => {
+  const { admin, participant, on, looks } = await open(t);
+  await admin.query("CREATE TABLE gate ()");
+  t.teardown(() => admin.query("DROP TABLE gate"));
+  const holder = "SELECT virtualtransaction FROM pg_locks WHERE relation = 'gate'::regclass";
+  const texts = ["SAVEPOINT s", "SHOW timezone", "SAVEPOINT s; ROLLBACK TO s; RELEASE s", "LOCK TABLE gate"];
+  for (const [n, text] of texts.entries()) {
+    await on(1).query(add);
+    await participant.prepare(id(1), []);
+    await on(2).query("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ");
+    await on(2).query(text);
+    const [before, locks] = [looks(), (await admin.query(holder)).rows];
+    const waiting = on(2).query(read);
+    await until(() => looks() > before + 1);
+    await participant.commit(id(1));
+    const [{ rows }, kept] = [await waiting, await admin.query(holder)];
+    if (text === "SAVEPOINT s") await on(2).query("ROLLBACK TO s");
+    await participant.abort(id(2));
+    t.deepEqual([rows, kept.rows], [[{ n: n + 1 }], locks], text);
+  }
+});
+
+onPostgres("BEGIN can set the isolation level", async (t) => {
+  const { participant, on } = await open(t);
+  t.teardown(() => participant.abort(id(1)));
+  for (const begin of ["BEGIN", "START TRANSACTION"]) {
+    await on(1).query(`${begin} ISOLATION LEVEL SERIALIZABLE`);
+    const { rows } = await on(1).query("SELECT current_setting('transaction_isolation') AS level FROM tally");
+    await participant.abort(id(1));
+    t.deepEqual(rows, [{ level: "serializable" }]);
+  }
+});
