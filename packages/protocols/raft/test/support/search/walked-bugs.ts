@@ -45,7 +45,11 @@ const rows = {
     ["copy-is-adopted", "isAdopted: hasEntries && isAdopted", "isAdopted: hasEntries"],
   ],
   [`${core}member-state.ts`]: [
-    ["mark-is-not-stored", "if (hasNewMark || stored?.isRecovered)", "if (stored === undefined)"],
+    [
+      "mark-is-not-stored",
+      "if (hasNewMark || stored?.isRecovered || promisesMore)",
+      "if (stored === undefined)",
+    ],
   ],
   [`${core}folders/renewal.ts`]: [
     ["vote-outlasts-its-folder", "  s.votes.delete(from);\n", ""],
