@@ -14,6 +14,8 @@ export function refuseUnknown(
   hints?: ReadonlyMap<string, string>,
 ): void {
   if (typeof options !== "object" || options === null) return;
+  if (options instanceof AbortSignal)
+    throw new ErrorClass(`${call} takes { signal }, not the signal itself.`);
   const names = Array.isArray(known) ? (known as readonly string[]) : Object.keys(known);
   for (const [name, value] of Object.entries(options)) {
     if (value === undefined || names.includes(name)) continue;

@@ -76,6 +76,7 @@ test("a mistyped option is refused each time, with the right name", (t) => {
     instanceOf: RangeError,
     message: 'open has no option "zzz". The options are folder, size.',
   });
+  t.throws(() => refuseUnknown("open", AbortSignal.abort(), ["signal"]), { message: /takes \{ signal \}/ });
   t.notThrows(() => choose({ nodes: ["a"], left: undefined }));
   t.notThrows(() => refuseUnknown("open", undefined, ["folder"]));
 });

@@ -147,6 +147,10 @@ export interface TransactionLimits extends Chosen<Omit<TransactionOptions, "sign
 }
 
 export function chooseTransactionOptions(options: TransactionOptions, timeoutMs: number): TransactionLimits {
+  if (typeof options !== "object" || options instanceof AbortSignal)
+    throw new OptionError(
+      "The second argument of transaction must be an object, such as { timeoutMs, signal }.",
+    );
   const { signal, ...given } = options ?? {};
   if (signal !== undefined && !(signal instanceof AbortSignal))
     throw new OptionError("signal must be an AbortSignal.");

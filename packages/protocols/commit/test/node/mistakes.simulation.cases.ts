@@ -20,7 +20,7 @@ test("a host that was not awaited gets advice", async (t) => {
 });
 
 test("first mistakes get advice, an async session works, and close stops the coordinator", async (t) => {
-  t.plan(7);
+  t.plan(9);
   async function start(host) {
     const opening = openKeyValues(host, { name: "x" });
     await t.throwsAsync(createCoordinator(host, { participants: [opening] }), { message: /Await/ });
@@ -35,6 +35,12 @@ test("first mistakes get advice, an async session works, and close stops the coo
       t.regex((await coordinator.transaction((tx) => tx.on(target))).error.message, advice);
 
     t.throws(() => coordinator.on("committed", () => {}), { message: /no event "committed"/ });
+
+    for (const options of [10, AbortSignal.abort()])
+      await t.throwsAsync(
+        coordinator.transaction(() => {}, options),
+        { instanceOf: OptionError, message: /must be an object/ },
+      );
 
     const session = async (perform) => keyValueSession(perform);
     await coordinator.transaction(async (tx) => (await tx.on({ name: "x", session })).put("k", 1));
