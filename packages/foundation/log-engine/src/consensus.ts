@@ -46,8 +46,8 @@ export interface LeaderInspection {
   readonly isRestoring?: boolean;
   /** Without a leader: whose folders this member waits for, and the way out. Undefined if an ordinary election will do. */
   readonly obstacle?: string | undefined;
-  /** Whether `recoverQuorum` has ever replaced the group's members. */
-  readonly isRecovered?: boolean;
+  /** The term in which `recoverQuorum` has last replaced the group's members, or 0. */
+  readonly recoveredIn?: number;
   /**
    * Whether this member has found, since it was opened, that the whole group continues from a copy, which may lack acknowledged
    * writes: the folders were adopted, or this is the first start after `beginFrom` or `recoverQuorum`.

@@ -1,5 +1,5 @@
 // A coordinator's log of 1.x has a name and a time, but no `Identity`.
-import type { Host } from "@coterie/host";
+import type { Host, NodeId } from "@coterie/host";
 import { originOf, startOf, type TransactionId } from "../core/transaction-id.ts";
 import type { Identity } from "../gen/commit.ts";
 
@@ -14,12 +14,15 @@ export function identityAfterUpgrade(
   { id: node, restoredAt = 0 }: Host,
   { name, createdAt }: Pick<Identity, "name" | "createdAt">,
   transactions: readonly TransactionId[],
+  acceptors: readonly NodeId[],
   now: number,
 ): Identity {
   const isLater = (id: TransactionId): boolean =>
     originOf(id)?.node === node && originOf(id)!.serial >= restoredAt * serialsPerStart;
   const known = transactions.some(isLater) ? restoredAt : 0;
-  return { name, createdAt, restoredAt: known, acceptors: [], acceptorsChangedAt: 0, upgradedAt: now };
+  // 1.x did not store the node's roles, so they count as unchanged.
+  const roles = { acceptors: [...acceptors], acceptorsChangedAt: 0, isUpgradedVoter: true };
+  return { name, createdAt, restoredAt: known, upgradedAt: now, ...roles };
 }
 
 /** A coordinator of 1.x did not wait for its acceptors' logs. So for its transactions, unsure members count once all answer. */

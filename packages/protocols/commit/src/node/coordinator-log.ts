@@ -1,4 +1,4 @@
-import { type Cancel, FastWriter, type Host, type NodeId } from "@coterie/host";
+import { type Cancel, FastWriter, type Host } from "@coterie/host";
 import { journalExtent } from "@coterie/node-kit";
 import { diskRoomOf, openRecordJournal, type RecordJournal } from "@coterie/storage";
 import { setLimited } from "../core/maps.ts";
@@ -7,7 +7,7 @@ import { siteOf, startOf, type TransactionId } from "../core/transaction-id.ts";
 import { type Commit, type Heuristic, type Identity, LogRecord, type Membership } from "../gen/commit.ts";
 import { scrubJournal } from "../journal-scrub.ts";
 import { identityAfterUpgrade } from "../legacy/unmarked-log.ts";
-import { identityOf, wallOf } from "./log-identity.ts";
+import { identityOf, type Roles, wallOf } from "./log-identity.ts";
 
 /** The log is compacted when it has this many times the number of needed records, plus `garbageMin`. */
 const garbageFactor = 4;
@@ -50,7 +50,7 @@ export class CoordinatorLog implements AsyncDisposable {
     host: Host,
     keysMax: number,
     garbageMin: number = 4_096,
-    acceptors: readonly NodeId[] = [],
+    roles: Roles = { acceptors: [], isVoter: false },
   ): Promise<CoordinatorLog> {
     const log = new CoordinatorLog(keysMax, garbageMin);
     log.#journal = await openRecordJournal(host.disk, {
@@ -65,14 +65,14 @@ export class CoordinatorLog implements AsyncDisposable {
       onFailure: (error) => host.fail(error),
       writer: new FastWriter(),
     });
-    await log.#identify(host, acceptors);
+    await log.#identify(host, roles);
     log.#endScrub = scrubJournal(host, log.#journal, () => log.#snapshot());
     return log;
   }
 
-  async #identify(host: Host, acceptors: readonly NodeId[]): Promise<void> {
-    const found = this.#identity ?? this.#identityOfUnmarked(host);
-    const identity = identityOf(host, found, acceptors);
+  async #identify(host: Host, roles: Roles): Promise<void> {
+    const found = this.#identity ?? this.#identityOfUnmarked(host, roles);
+    const identity = identityOf(host, found, roles);
     if (identity === this.#identity) return;
     const outdated = identity.name === found?.name ? [] : [...this.memberships.values()];
     const unsure = outdated.flatMap((one): LogRecord[] =>
@@ -82,11 +82,11 @@ export class CoordinatorLog implements AsyncDisposable {
     await this.append([...unsure, { kind: { $case: "identity", value: identity } }]);
   }
 
-  #identityOfUnmarked(host: Host): Identity | undefined {
+  #identityOfUnmarked(host: Host, { acceptors }: Roles): Identity | undefined {
     if (this.#unmarked.name === "") return undefined;
     const lists = [...this.recent.lists.values()].map(({ ids }) => ids);
     const ids = [...lists, this.#remembered.latest, this.memberships].flatMap((one) => [...one.keys()]);
-    return identityAfterUpgrade(host, this.#unmarked, ids, wallOf(host));
+    return identityAfterUpgrade(host, this.#unmarked, ids, acceptors, wallOf(host));
   }
 
   get identity(): Identity {

@@ -1,44 +1,62 @@
 import type { Host, NodeId } from "@coterie/host";
+import type { Consensus } from "@coterie/log-engine";
 import type { DecisionCommand } from "../core/replicated/decision-machine.ts";
 import type { Identity } from "../gen/commit.ts";
 import type { DecisionLog } from "../options.ts";
 import { whenRestored } from "../participants/replicated/restored-warning.ts";
 import { wallOf } from "./log-identity.ts";
 
-type Times = Pick<DecisionCommand, "lostUntil" | "foundedAt">;
+type Gap = Pick<DecisionCommand, "lostUntil" | "foundedAt" | "history">;
 
 /** Tells the log of decisions that it may lack older decisions, so that it does not decide their transactions. */
 export class DecisionGap {
+  readonly #host: Host;
   readonly #log: DecisionLog;
   readonly #foundedAt: number;
   #lostUntil: number;
+  /** The history that this member runs in, while the log's state names another or none. */
+  #newHistory: string | undefined;
+  #isRestored = false;
   #hasHadLeader = false;
 
   constructor(host: Host, log: DecisionLog, identity: Identity, voters: readonly NodeId[]) {
+    this.#host = host;
     this.#log = log;
     const openedAt = wallOf(host);
     // Otherwise, the other voters bring this folder up to date.
     const isOnItsOwn = host.isAdopted === true || voters.join() === host.id;
-    this.#foundedAt = identity.upgradedAt === 0 ? identity.createdAt : 0;
-    this.#lostUntil = isOnItsOwn ? this.#foundedAt : 0;
+    this.#foundedAt = identity.isUpgradedVoter ? 0 : openedAt;
+    this.#lostUntil = isOnItsOwn && identity.upgradedAt === 0 ? identity.createdAt : 0;
     whenRestored(log, () => {
+      this.#isRestored = true;
       this.#lostUntil = Math.max(this.#lostUntil, openedAt);
-      // The next start no longer reports the copy. If this command fails, the next question carries the time.
-      this.#store().catch(() => {});
+      // The next start no longer knows the time. If this fails, the next question carries it.
+      this.since().catch(() => {});
     });
   }
 
-  async #store(): Promise<void> {
-    await this.#log.propose({ transaction: "", commit: false, ended: [], participants: [], ...this.#times });
-  }
-
-  get #times(): Times {
-    return { ...(this.#lostUntil > 0 && { lostUntil: this.#lostUntil }), foundedAt: this.#foundedAt };
+  get #gap(): Gap {
+    return {
+      foundedAt: this.#foundedAt,
+      ...(this.#lostUntil > 0 && { lostUntil: this.#lostUntil }),
+      ...(this.#newHistory !== undefined && { history: this.#newHistory }),
+    };
   }
 
   /** A member knows of a copy only once the log has a leader, which this waits for. */
   async #stored(): Promise<number | undefined> {
-    const { lostUntil } = await this.#log.read("" as never, { consistency: "linearizable" });
+    const { lostUntil, history } = await this.#log.read("" as never, { consistency: "linearizable" });
+    const own = historyOf(this.#log);
+    const newHistory = own === history ? undefined : own;
+    // The member that has found the copy has crashed before it stored the time, or has not stored it yet.
+    if (
+      history !== undefined &&
+      newHistory !== undefined &&
+      newHistory !== this.#newHistory &&
+      !this.#isRestored
+    )
+      this.#lostUntil = Math.max(this.#lostUntil, wallOf(this.#host));
+    this.#newHistory = newHistory;
     this.#hasHadLeader = true;
     return lostUntil;
   }
@@ -46,14 +64,21 @@ export class DecisionGap {
   /** Returns the first start of a transaction that the log decides. */
   async since(): Promise<number> {
     const stored = await this.#stored();
-    if (stored !== undefined && stored >= this.#lostUntil) return stored;
-    await this.#store();
+    if (stored !== undefined && stored >= this.#lostUntil && this.#newHistory === undefined) return stored;
+    await this.#log.propose({ transaction: "", commit: false, ended: [], participants: [], ...this.#gap });
     return (await this.#stored())!;
   }
 
   /** Returns the fields of a command. */
-  async fieldsOf(commit: boolean): Promise<Times> {
+  async fieldsOf(commit: boolean): Promise<Gap> {
     if (!commit || !this.#hasHadLeader) await this.#stored();
-    return this.#times;
+    return this.#gap;
   }
+}
+
+/** An adoption and `beginFrom` change the history's id, and `recoverQuorum` its term. Not every replicated log reports them. */
+function historyOf(log: object): string | undefined {
+  const member: Partial<Pick<Consensus<never, unknown, never, unknown>, "inspect">> = log;
+  const { historyId, recoveredIn = 0 } = member.inspect?.() ?? {};
+  return historyId === undefined ? undefined : `${historyId}/${recoveredIn}`;
 }

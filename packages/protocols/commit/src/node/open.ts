@@ -51,18 +51,19 @@ export async function createCoordinator(
   };
   const { deployment, takeovers } = takeoversOf(host, given, knownVoters);
   const chosen = { ...given, participants: [...given.participants, ...takeovers] };
+  const { participants, termination, acceptors } = chosen;
+  // A member that was added later asks only itself, because the log forwards its proposals.
+  const voters = termination === "replicated" && chosen.voters.length === 0 ? [host.id] : chosen.voters;
+  const isVoter = voters.includes(host.id);
   // Opened before the log, so that a second coordinator fails here and never writes to the first coordinator's journal.
   const channel = host.transport.open("commit", Message);
-  const log = await CoordinatorLog.open(host, chosen.keysMax, undefined, chosen.acceptors).catch(
+  const log = await CoordinatorLog.open(host, chosen.keysMax, undefined, { acceptors, isVoter }).catch(
     (error: unknown) => {
       channel[Symbol.dispose]();
       throw error;
     },
   );
-  const { participants, termination, acceptors } = chosen;
-  // A member that was added later asks only itself, because the log forwards its proposals.
-  const voters = termination === "replicated" && chosen.voters.length === 0 ? [host.id] : chosen.voters;
-  const decisionLog = voters.includes(host.id)
+  const decisionLog = isVoter
     ? await chosen.log(host, { group: decisionGroup, voters: chosen.voters, stateMachine: decisionMachine() })
     : undefined;
   if (decisionLog) warnIfRestored(host, decisionGroup, decisionLog);

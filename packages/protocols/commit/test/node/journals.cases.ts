@@ -282,7 +282,24 @@ test("a restored log of 1.x counts as a copy at any later start, unless its node
   const host = { id: "a", restoredAt: 5, epoch: 7, random: { uint32: () => 1 }, clock: { wall: () => 9 } };
   const nameWith = (node, epoch) => {
     const ids = [transactionId({ node, log: "old", startedAt: 1, serial: epoch * 2 ** 31 })];
-    return identityOf(host, identityAfterUpgrade(host, { name: "old", createdAt: 1 }, ids, 9), []).name;
+    const found = identityAfterUpgrade(host, { name: "old", createdAt: 1 }, ids, [], 9);
+    return identityOf(host, found, { acceptors: [], isVoter: false }).name;
   };
   t.deepEqual([nameWith("a", 4), nameWith("b", 6), nameWith("a", 5)], ["1", "1", "old"]);
+});
+
+test("the roles of the upgrade count as unchanged, and later ones as new", (t) => {
+  const host = { id: "a", clock: { wall: () => 9 } };
+  const upgrade = (roles) =>
+    identityOf(
+      host,
+      identityAfterUpgrade(host, { name: "old", createdAt: 1 }, [], roles.acceptors, 5),
+      roles,
+    );
+  const [both, neither] = [
+    { acceptors: ["a"], isVoter: true },
+    { acceptors: [], isVoter: false },
+  ];
+  t.like(identityOf(host, upgrade(both), both), { acceptorsChangedAt: 0, isUpgradedVoter: true });
+  t.like(identityOf(host, upgrade(neither), both), { acceptorsChangedAt: 9, isUpgradedVoter: false });
 });

@@ -1,7 +1,8 @@
 // A node that has no record of a transaction must not take that for its outcome.
-import { createRaft } from "@coterie/raft";
+import { createRaft, recoverQuorum } from "@coterie/raft";
 import { World } from "@coterie/simulation";
 import test from "ava";
+import { decisionMachine } from "../../src/core/replicated/decision-machine.ts";
 import { startOf } from "../../src/core/transaction-id.ts";
 import { createCoordinator, LostError } from "../../src/index.ts";
 
@@ -27,7 +28,7 @@ function database(name) {
 }
 
 /** n1 coordinates. By default, west is on n2 and east on n3. */
-async function bank(options = {}, sites = { west: "n2", east: "n3" }) {
+async function bank(options = {}, sites = { west: "n2", east: "n3" }, beforeStart = undefined) {
   const [west, east] = [database("west"), database("east")];
   const [warnings, damages, changed] = [[], [], {}];
   const world = new World({
@@ -35,6 +36,7 @@ async function bank(options = {}, sites = { west: "n2", east: "n3" }) {
     nodes: 3,
     async start(host) {
       host.warn = (text) => warnings.push(text);
+      await beforeStart?.(host);
       const participants = [west, east].filter(({ name }) => sites[name] === host.id);
       const coordinator = await createCoordinator(host, { participants, ...options, ...changed });
       coordinator.on("damage", (event) => damages.push(event));
@@ -365,4 +367,60 @@ test("an acceptor counts once its first clock is set back", async (t) => {
   await transfer();
   world.crash("n2");
   t.like(await transfer(), { status: "committed" });
+});
+
+test("a new log on a node with an old folder does not decide an earlier transaction", async (t) => {
+  const { world, west, east, changed, transfer, commitHalf, commitByHand } = await bank({
+    ...replicated,
+    voters: ["n1"],
+  });
+  await world.runFor(2_000);
+  await commitHalf();
+  world.wipe("n1");
+  changed.voters = ["n2", "n3"];
+  for (const id of world.ids) world.start(id);
+  await world.runFor(8_000);
+  t.deepEqual([west.outcome, east.outcome], ["committed", undefined]);
+  t.is(await commitByHand(), "committed");
+  t.like(await transfer(), { status: "committed" });
+});
+
+test("a node that had no acceptors does not decide an earlier transaction once it is one", async (t) => {
+  const options = { ...paxos, acceptors: ["n1"] };
+  const { world, west, east, changed, restart, commitHalf } = await bank({}, { west: "n1", east: "n3" });
+  Object.assign(changed, options);
+  for (const id of ["n1", "n3"]) await restart(id);
+  await commitHalf();
+  changed.acceptors = ["n2"];
+  await restart("n2");
+  await restart("n3", true);
+  await world.runFor(8_000);
+  t.deepEqual([west.outcome, east.outcome], ["committed", undefined]);
+});
+
+test("a recovered log knows of its gap, also if its first start has stored no command", async (t) => {
+  let recovers = false;
+  const { world, west, east, changed, transfer, restart, commitHalf, commitByHand } = await bank(
+    replicated,
+    { west: "n1", east: "n3" },
+    async (host) => {
+      if (!recovers) return;
+      recovers = false;
+      const group = "commit-decisions";
+      await recoverQuorum(host.disk, { group, id: host.id, acceptLoss: true });
+      await using member = await createRaft(host, { group, voters: [], stateMachine: decisionMachine() });
+      await member.barrier();
+    },
+  );
+  await world.runFor(2_000);
+  await transfer();
+  await world.runFor(2_000);
+  west.outcome = east.outcome = undefined;
+  world.crash("n2");
+  await commitHalf();
+  [recovers, changed.voters] = [true, ["n2"]];
+  for (const id of ["n2", "n3"]) await restart(id);
+  await world.runFor(8_000);
+  t.deepEqual([west.outcome, east.outcome], ["committed", undefined]);
+  t.is(await commitByHand(), "committed");
 });

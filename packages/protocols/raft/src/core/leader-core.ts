@@ -152,7 +152,7 @@ export abstract class LeaderCore<
       charterId: s.charter?.charter?.groupId,
       historyId: groupIdOf(s),
       isUnconfirmed: s.lostDiskSeenBy.length > 0 || isUnlisted(s),
-      isRecovered: recoveredIn(members.configuration.firstMembers) > 0,
+      recoveredIn: recoveredIn(members.configuration.firstMembers),
       continuesFromCopy: s.continuesFromCopy,
       isRestoring: folder.isCopy,
       lostDiskSeenBy: s.lostDiskSeenBy,

@@ -19,8 +19,10 @@ export interface DecisionCommand {
   readonly participants?: readonly Site[];
   /** The log may lack decisions of transactions that started before this time, because it continues from a copy. */
   readonly lostUntil?: number;
-  /** When the proposer's folder was created. In a log's first command, it counts as `lostUntil`: the log may replace another. */
+  /** When the proposer has opened the log. In a log's first command, it counts as `lostUntil`: the log may replace another. */
   readonly foundedAt?: number;
+  /** Names the log's history, which a restore or a recovery ends. `lostUntil` covers the gap before it. */
+  readonly history?: string;
 }
 
 /** The result of a command is the final decision: true for commit. It is null if the log may have lost or forgotten it. */
@@ -31,6 +33,8 @@ export interface DecisionCounts {
   readonly aborts: number;
   /** Only for the empty id, and once a command has set it: the log decides no transaction that started earlier. */
   readonly lostUntil?: number | undefined;
+  /** Only for the empty id: the latest `history` of a command. */
+  readonly history?: string | undefined;
 }
 
 interface State extends UnlistedCommits {
@@ -44,6 +48,7 @@ interface State extends UnlistedCommits {
     readonly open: Set<TransactionId>;
     readonly recent: RecentCommits;
     lostUntil: number;
+    history?: string;
   };
 }
 
@@ -61,6 +66,7 @@ export function decisionMachine(abortsMax: number = 100_000): DecisionMachine {
       if (listed) {
         for (const each of ended) listed.open.delete(each);
         listed.lostUntil = Math.max(listed.lostUntil, lostUntil);
+        if (command.history !== undefined) listed.history = command.history;
       }
       if (isCommitted(state, id)) return true;
       if (aborts.has(id)) return false;
@@ -80,7 +86,7 @@ export function decisionMachine(abortsMax: number = 100_000): DecisionMachine {
         ? {
             commits: Number(isCommitted(state, id)),
             aborts: Number(state.aborts.has(id)),
-            ...(id === "" && { lostUntil: state.listed?.lostUntil }),
+            ...(id === "" && { lostUntil: state.listed?.lostUntil, history: state.listed?.history }),
           }
         : { commits: state.commits.size + (state.listed?.open.size ?? 0), aborts: state.aborts.size },
   });

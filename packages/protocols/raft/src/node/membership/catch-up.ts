@@ -35,9 +35,9 @@ export class CatchUp {
    * gets, within one election timeout, all that was committed before (thesis §4.2.1).
    */
   isDone(now: number, electionTimeoutMs: number): boolean {
-    const { commitIndex, isRecovered, matchIndex, members } = this.#core.inspection;
+    const { commitIndex, recoveredIn, matchIndex, members } = this.#core.inspection;
     // A folder from before the recovery may seem to be close, and yet be unable to follow.
-    if (isRecovered && matchIndex(this.#id) < members.index) return false;
+    if (recoveredIn && matchIndex(this.#id) < members.index) return false;
     const lag = this.#core.lag(this.#id) ?? Number.POSITIVE_INFINITY;
     if (this.#round === undefined || now > this.#round.endsAt)
       this.#round = { index: commitIndex, endsAt: now + electionTimeoutMs };

@@ -55,8 +55,8 @@ export class Membership implements Disposable {
     const voters = (): NodeId[] => [...options.voters, ...member.status().voters, ...this.#applicants];
     if (options.join) this.#applicants.add(host.id);
     this.votes = VoteKeeper.open(host, member, { group: "broker", voters })!;
-    const { members, isRecovered } = member.inspect();
-    this.#lost = new Set(isRecovered && members.all.length === 1 ? options.voters : []);
+    const { members, recoveredIn } = member.inspect();
+    this.#lost = new Set(recoveredIn && members.all.length === 1 ? options.voters : []);
     member.on("members", ({ learners }) => {
       for (const id of learners) this.#lost.delete(id);
     });
