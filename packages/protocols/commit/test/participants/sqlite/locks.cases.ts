@@ -1,5 +1,6 @@
 import { DatabaseSync } from "node:sqlite";
 import { setTimeout } from "node:timers/promises";
+import { systemClock } from "@coterie/host";
 import test from "ava";
 import { sqlite } from "../../../src/index.ts";
 import { diskHost } from "../../support/disk-host.ts";
@@ -203,4 +204,20 @@ test("a read-only connection takes part without a vote", async (t) => {
   const { participant, query } = await start("b", "shop", connect({ readOnly: true }));
   t.like(await query(1, "SELECT n FROM x"), { rowCount: 1 });
   t.is(await participant.prepare(id(1), [{ node: "b", name: "other" }]), "read-only");
+});
+
+test("a direct writer's timer runs between two prepared transactions", async (t) => {
+  const { admin, connect, rows } = sharedFile(t);
+  const participant = sqlite({ name: "shop", database: connect() });
+  await participant.recover({ ...diskHost(), clock: systemClock() });
+  const update = (serial: number) => participant.perform(id(serial), { text: "UPDATE x SET n = n + 1" });
+  await update(1);
+  await participant.prepare(id(1), []);
+  const next = update(2).then(() => participant.prepare(id(2), []));
+  const direct = setTimeout(1).then(() => admin.exec("UPDATE x SET n = 10 * n"));
+  // The timer becomes due during the commit's sync.
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3);
+  await Promise.all([participant.commit(id(1)), direct, next]);
+  await participant.commit(id(2));
+  t.deepEqual(rows(), [11]);
 });
