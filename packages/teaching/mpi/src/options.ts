@@ -28,6 +28,8 @@ export interface CommunicatorOptions {
   readonly silenceMs?: number;
 }
 
+export const defaultSilenceMs = 10_000;
+
 /** Defaults and limits of the options. */
 export const optionTable: OptionTable<CommunicatorOptions> = {
   nodes: { is: [Array.isArray, "be a list of node ids"] },
@@ -36,7 +38,7 @@ export const optionTable: OptionTable<CommunicatorOptions> = {
   waitingBytesMax: { default: 2 ** 23, min: 65_536, whole: true },
   bufferBytesMax: { default: 2 ** 26, min: 0, whole: true },
   deadlockAfterMs: { default: 1_000, max: Number.POSITIVE_INFINITY },
-  silenceMs: { default: 10_000, max: Number.POSITIVE_INFINITY },
+  silenceMs: { default: defaultSilenceMs, max: Number.POSITIVE_INFINITY },
 };
 
 /** Throws `OptionError`. */

@@ -94,3 +94,23 @@ test("closing fails if a receiver has not started in time, and the repeated run 
   world.on("n1", send("again"));
   t.like(await world.call("n2", (create) => create().recv()), { data: "again" });
 });
+
+test("after a timeout, closing ends without the other process, and fails only if a completed send is lost", async (t) => {
+  const wait = { timeoutMs: 300 };
+  for (const [silenceMs, call, name] of [
+    [Number.POSITIVE_INFINITY, (comm) => comm.recv({}, wait), "TimeoutError"],
+    [1_000, (comm) => comm.ssend("x", 1, 0, wait), "TimeoutError"],
+    [1_000, (comm) => comm.send("x", 1).then(() => comm.recv({}, wait)), "SuppressedError"],
+  ]) {
+    const world = new World({ seed: 1, nodes: 2, start: (host, nodes) => ({ host, nodes }) });
+    await world.runFor(100);
+    let end = "still closing";
+    const program = async ({ host, nodes }) => {
+      await using comm = createCommunicator(host, { nodes, silenceMs });
+      await call(comm);
+    };
+    world.on("n1", (node) => program(node).catch((error) => (end = error.name)));
+    await world.runFor(11_000);
+    t.is(end, name, String(call));
+  }
+});

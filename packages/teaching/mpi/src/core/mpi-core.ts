@@ -1,7 +1,7 @@
 import type { Core, Effect, NodeId } from "@coterie/host";
 import type { Chosen, LateAnswers } from "@coterie/node-kit";
 import type { Envelope, Frame, Piece } from "../gen/mpi.ts";
-import type { CommunicatorOptions } from "../options.ts";
+import { type CommunicatorOptions, defaultSilenceMs } from "../options.ts";
 import { DeadlockDetector, type StuckEffect } from "./deadlock-detector.ts";
 import { Matching, type Offered, type Wanted } from "./matching.ts";
 import { Pairing, type Run } from "./pairing.ts";
@@ -107,6 +107,8 @@ export class MpiCore implements Core<Frame, never, OwnEffect> {
   readonly #takenTold: number[];
   /** By rank: when its last frame arrived. */
   readonly #heardAt: number[];
+  /** The ranks to which a send is complete. */
+  readonly #sentTo: Set<number> = new Set();
   #numbered = 0;
   #now = 0;
   #effects: MpiEffect[] = [];
@@ -153,7 +155,7 @@ export class MpiCore implements Core<Frame, never, OwnEffect> {
   /** The processes that have completed sends waiting for them, but have not joined this run. */
   get unreached(): readonly number[] {
     return this.#pairings.flatMap((pairing, rank) =>
-      pairing?.isPaired === false && this.#shortSent[rank]! > 0 ? [rank] : [],
+      pairing?.isPaired === false && this.#sentTo.has(rank) ? [rank] : [],
     );
   }
 
@@ -164,13 +166,18 @@ export class MpiCore implements Core<Frame, never, OwnEffect> {
       .map(([number, { sending }]) => ({ number, to: sending.to }));
   }
 
-  /** Whether frames may have to be repeated for a process that has not been silent for `silenceMs` since `since`. */
-  mayRepeat(since: number, now: number): boolean {
+  /**
+   * Whether frames may have to be repeated for a process that has not been silent for `silenceMs` since `since`. A program that
+   * has given up a call does not wait forever for a process that has not started, unless that would lose a message.
+   */
+  mayRepeat(since: number, now: number, hasGivenUp: boolean): boolean {
     const { isReliable, silenceMs } = this.#options;
-    return (
-      !isReliable &&
-      this.#links.some((link, rank) => link.isBusy && now - Math.max(since, this.#heardAt[rank]!) < silenceMs)
-    );
+    if (isReliable) return false;
+    return this.#links.some((link, rank) => {
+      const isAbandoned = hasGivenUp && this.#pairings[rank]?.isPaired === false && !this.#sentTo.has(rank);
+      const limitMs = isAbandoned && silenceMs === Number.POSITIVE_INFINITY ? defaultSilenceMs : silenceMs;
+      return link.isBusy && now - Math.max(since, this.#heardAt[rank]!) < limitMs;
+    });
   }
 
   /** Tells the other processes that this process has ended. */
@@ -226,6 +233,7 @@ export class MpiCore implements Core<Frame, never, OwnEffect> {
     if (pending === undefined) return;
     const { sending, isEarly } = pending;
     this.#sending.delete(number);
+    this.#sentTo.add(sending.to);
     if (isEarly) this.#longSent[sending.to]! -= sending.payload.length;
     this.#effects.push({ type: "sent", number });
   }

@@ -61,6 +61,8 @@ export class Process implements AsyncDisposable {
   readonly #callers: Map<number, Set<number>> = new Map();
   #calls = 0;
   #wasStuck = false;
+  /** Whether a call has timed out or was aborted. */
+  #hasGivenUp = false;
   /** Set if the processes disagree about their ranks. */
   #mismatch: OptionError | undefined;
 
@@ -157,6 +159,7 @@ export class Process implements AsyncDisposable {
     this.#callers.set(number, callers.add(id));
     this.#driver.touch();
     const leave = (): void => {
+      this.#hasGivenUp = true;
       callers.delete(id);
       if (callers.size === 0) this.#endWait(number);
     };
@@ -203,7 +206,7 @@ export class Process implements AsyncDisposable {
     const since = clock.now();
     for (
       let ms = 1;
-      !failed.aborted && this.#core.mayRepeat(since, clock.now());
+      !failed.aborted && this.#core.mayRepeat(since, clock.now(), isInterrupted || this.#hasGivenUp);
       ms = Math.min(2 * ms, checkEveryMsMax)
     )
       await sleep(clock, ms);
