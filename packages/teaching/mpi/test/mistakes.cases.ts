@@ -2,6 +2,7 @@ import { OptionError } from "@coterie/host";
 import test from "ava";
 import { results } from "../simulation/program.ts";
 import { sum } from "../src/index.ts";
+import { pack } from "../src/node/format.ts";
 
 test("correct calls are accepted", async (t) => {
   const [result] = await results({ size: 2 }, async (comm) => {
@@ -36,6 +37,13 @@ const mistakes: [RegExp, Parameters<typeof results>[1]][] = [
   [/properties of this Date/, (comm) => comm.ssend(Object.assign(new Date(0), { code: 1 }), 1)],
   [/instance of URL/, (comm) => comm.send(Object.assign(new Error(), { url: new URL("file:///") }), 1)],
   [/instance of OptionError/, (comm) => comm.send(new Error("", { cause: new OptionError("") }), 1)],
+  [/function retry/, (comm) => comm.send(Object.assign(new Error(), { retry() {} }), 1)],
+  [/instance of URL/, (comm) => comm.send(new AggregateError([new URL("file:///")]), 1)],
+  [/instance of URL/, (comm) => comm.send(Array(2_000).fill(0).with(1_999, new URL("file:///")), 1)],
+  [
+    /instance of URL/,
+    (comm) => comm.send(Object.assign(Array(2_000).fill(0), { at: new URL("file:///") }), 1),
+  ],
   [/symbol key/, (comm) => comm.send({ [Symbol.iterator]: 1 }, 1)],
   [/inherited/, (comm) => comm.send(Object.create({ __proto__: null, a: 1 }), 1)],
   [/split\(color, key\)/, (comm) => comm.split({ color: 0 })],
@@ -68,4 +76,30 @@ test("an error arrives with its properties, also as a cause", async (t) => {
     async (comm) => (await comm.sendrecv({ error }, 1 - comm.rank)).data.error,
   );
   t.deepEqual([got, got.cause, got.cause.code], [error, cause, "ENOENT"]);
+});
+
+test("the errors of signals, Promise.any and disposal arrive with their classes, also when they are sent on", async (t) => {
+  const cause = new DOMException("too late", "TimeoutError");
+  const sent = new SuppressedError(new AggregateError([new Error("job", { cause })], "all"), 5);
+  const [got] = await results({ size: 2 }, async (comm) => {
+    const { data } = await comm.sendrecv(sent, 1 - comm.rank);
+    return (await comm.sendrecv(data, 1 - comm.rank)).data;
+  });
+  const inner = got.error.errors[0].cause;
+  t.deepEqual(
+    [got.constructor, got.suppressed, String(got.error), inner.constructor, String(inner), inner.code],
+    [SuppressedError, 5, "AggregateError: all", DOMException, "TimeoutError: too late", 23],
+  );
+});
+
+test.serial("the check of a long array does not copy its numbers", (t) => {
+  const { values } = Object;
+  let copied = 0;
+  t.teardown(() => Object.assign(Object, { values }));
+  Object.values = (value) => {
+    copied += value.length ?? 0;
+    return values(value);
+  };
+  pack(Array(2_000).fill(0.5));
+  t.is(copied, 0);
 });

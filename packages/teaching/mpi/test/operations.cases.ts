@@ -144,7 +144,7 @@ test("an exchange with invalid arguments leaves neither a message nor a receive 
     const codeOf = ({ code = "not copied" }: { code?: string }): string => code;
     const codes = [
       await comm.sendrecv("x", 2).catch(codeOf),
-      await comm.sendrecv(() => {}, 1).catch(codeOf),
+      await comm.sendrecv(Symbol("x"), 1).catch(codeOf),
       await comm.sendrecv("x", 1, { tag: -1 }).catch(codeOf),
     ];
     await sleep(200);

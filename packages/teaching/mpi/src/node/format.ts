@@ -2,7 +2,7 @@ import { deserialize, serialize } from "node:v8";
 import { OptionError } from "@coterie/host";
 import { isBytes } from "@coterie/node-kit";
 import type { Received } from "../core/mpi-core.ts";
-import { findCloneLoss } from "./clone-loss.ts";
+import { type ErrorParts, findCloneLoss, restoreError } from "./clone-loss.ts";
 
 const asBytes = 0;
 const asValue = 1;
@@ -28,7 +28,7 @@ export interface Packed {
   readonly format: number;
 }
 
-/** Throws `OptionError` for data that would arrive changed, and the error of `node:v8` for functions and the like. */
+/** Throws `OptionError` for data that would arrive changed, and the error of `node:v8` for symbols and the like. */
 export function pack(data: unknown): Packed {
   if (isBytes(data) && !Buffer.isBuffer(data)) return { payload: data, format: asBytes };
   if (ArrayBuffer.isView(data)) {
@@ -36,7 +36,7 @@ export function pack(data: unknown): Packed {
     const payload = new Uint8Array(data.buffer, data.byteOffset, data.byteLength);
     if (kind >= 0) return { payload, format: asNumbers + kind };
   }
-  const properties = new Map<object, object>();
+  const properties = new Map<object, ErrorParts>();
   const loss = findCloneLoss(data, properties);
   if (loss !== undefined)
     throw new OptionError(`A message cannot carry ${loss}. Convert it to plain data before you send it.`);
@@ -49,9 +49,8 @@ export function unpack<T>({ payload, format }: Received): T {
   if (format === asBytes) return payload as T;
   if (format === asValue) return deserialize(payload) as T;
   if (format === withProperties) {
-    const [data, properties] = deserialize(payload) as [T, Map<object, object>];
-    for (const [error, own] of properties)
-      Object.defineProperties(error, Object.getOwnPropertyDescriptors(own));
+    const [data, properties] = deserialize(payload) as [T, Map<object, ErrorParts>];
+    for (const [error, parts] of properties) restoreError(error, parts);
     return data;
   }
   const Numbers = kindsOfNumbers[format - asNumbers] as new (buffer: ArrayBufferLike) => unknown;
