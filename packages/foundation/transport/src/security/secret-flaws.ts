@@ -2,23 +2,29 @@ import { unquote } from "@coterie/options";
 import { InvalidOptionError } from "../errors.ts";
 
 const placeholder =
-  /(?:replace|change)[\W_]?(?:this|me)|your[\W_](?:\w+[\W_])?secret|secret[\W_](?:goes[\W_])?here|placeholder|same random (?:text|string)|^<[\w -]+>$/i;
+  /(?<!ex|inter)(?:replace|change)(?:[\W_](?:this|me)(?![a-z])|this|me(?!nt))|^0{16,}$|your[\W_](?:\w+[\W_])?secret|secret[\W_](?:goes[\W_])?here|placeholder|same random (?:text|string)|^<[\w -]+>$/i;
 /** Stricter than `unexpandedVariable`, because a random secret may contain `$` or `%`. */
-const reference = /^(?:\$\(.+\)|`.+`|\$\{.+\}|\$[A-Z_]+|%[A-Z_]+%|\$?\{\{.+\}\})(?:\s+#.*)?$/;
-const path = /^(?:file:|\.\.?\/|~\/|\/(?:run|etc|var|mnt|secrets?)\/)/;
+const reference = /^(?:\$\(.+\)|`[\w./-]+(?: .*)?`|\$\{.+\}|\$[A-Z_]+|%[A-Z_]+%|\$?\{\{.+\}\})(?:\s+#.*)?$/;
+const storeReference = /^(?:op:\/\/|arn:aws[\w-]*:|@Microsoft\.KeyVault\(|vault:[\w-]+\/|process\.env[.[])/;
+const objectText = /\[object [A-Z]\w+\]/;
+const path = /^(?:file:|(?:\.\.?|~)\/[\p{L}\d _./@-]*(?:\s#.*)?$|\/(?:run|etc|var|mnt|secrets?)\/)/u;
 /** A random secret can have these forms too, so they count only with a telling word. */
-const likeReference = /^(?:\$(?:env:)?\w+|%\w+%)(?:\s+#.*)?$/i;
+const likeReference = /^(?:\$(?:env:)?\w+|%\w+%|__\w+__)(?:\s+#.*)?$|[$#]\{[\w.]+\}/i;
 const likePath = /^(?:[A-Za-z]:)?[\w.-]*(?:[/\\][\w.-]+)+$/;
 const tellingWord = /secret|Secret|SECRET|coterie|Coterie|COTERIE|PASSWORD|CLUSTER|[a-z]{3}\.(?:txt|key)$/;
 /** Random base64 often has slashes. Unlike a path, it keeps changing between small letters, capitals and digits. */
 const likeRandom = /(?:(?:[a-z][A-Z\d]|\d[A-Za-z]).*?){4}/;
+/** 64 random bits make a secret of any text around them. */
+const randomHex = /[\da-f]{16}/i;
 const command = /^(?:openssl rand|head -c ?\d+) /;
 
 /** Why other people can guess a secret, as the end of a sentence; undefined if there is no known reason. */
 export function whyGuessable(secret: string): string | undefined {
   const text = unquote(secret);
   if (placeholder.test(text)) return "is a placeholder";
-  const isTelling = tellingWord.test(text);
+  if (objectText.test(text)) return "is an object or a promise that was converted to text";
+  if (storeReference.test(text)) return "is a reference to a secret instead of its value";
+  const isTelling = tellingWord.test(text) && !randomHex.test(text);
   if (reference.test(text) || command.test(text) || (isTelling && likeReference.test(text)))
     return "is a variable or a command that was not replaced with its value";
   if (path.test(text) || (isTelling && likePath.test(text) && !likeRandom.test(text)))
