@@ -5,6 +5,8 @@ export interface JsonLossOptions {
   readonly allowsToJson?: boolean;
   /** Accepts an instance of a program's own class that has public fields, and checks these fields. Default: false. */
   readonly allowsInstances?: boolean;
+  /** With `allowsInstances`, still refuses an instance that has a getter for a private field. Default: false. */
+  readonly checksGetters?: boolean;
   /** Also looks for symbol keys and for named properties of arrays, which is slower. Default: false. */
   readonly checksKeys?: boolean;
 }
@@ -38,15 +40,21 @@ function lossOf(value: unknown, depth: number, options: JsonLossOptions): Loss |
   }
   const prototype = Object.getPrototypeOf(value);
   const isArray = Array.isArray(value);
-  // The prototypes are recognized by their depth, because test runners create values in other realms.
-  const base = isArray && prototype !== null ? Object.getPrototypeOf(prototype) : prototype;
-  if (base !== null && Object.getPrototypeOf(base) !== null && !(options.allowsInstances && hasFields(value)))
-    return { found: `an instance of ${prototype.constructor?.name ?? "a class"}`, path: [] };
+  if (!isPlain(prototype, isArray)) {
+    const instance = `an instance of ${prototype.constructor?.name ?? "a class"}`;
+    if (!(options.allowsInstances && hasFields(value))) return { found: instance, path: [] };
+    const getter = options.checksGetters ? privateGetterOf(prototype) : undefined;
+    if (getter !== undefined) return { found: `the private field "${getter}" of ${instance}`, path: [] };
+  }
   if (!options.allowsToJson && definesItsJson(value)) {
     const converted = value.toJSON();
     if (converted !== value) return lossOf(converted, depth + 1, options);
   }
-  for (const key of isArray ? value.keys() : Object.keys(value)) {
+  // An iterator is much slower here.
+  const keys = isArray ? undefined : Object.keys(value);
+  const { length } = keys ?? (value as unknown[]);
+  for (let i = 0; i < length; i++) {
+    const key = keys === undefined ? i : keys[i]!;
     const member = (value as Record<string | number, unknown>)[key];
     // A property that is undefined reads the same after JSON has left it out.
     const loss = member === undefined && !isArray ? undefined : lossOf(member, depth + 1, options);
@@ -55,6 +63,22 @@ function lossOf(value: unknown, depth: number, options: JsonLossOptions): Loss |
     return loss;
   }
   return options.checksKeys ? lostKeyOf(value) : undefined;
+}
+
+function isPlain(prototype: object | null, isArray: boolean): boolean {
+  if (prototype === null || prototype === (isArray ? Array.prototype : Object.prototype)) return true;
+  // Other prototypes are recognized by their depth, because test runners create values in other realms.
+  const base = isArray ? Object.getPrototypeOf(prototype) : prototype;
+  return base === null || Object.getPrototypeOf(base) === null;
+}
+
+/** Only the source text shows private fields. A getter that computes its value from public fields loses nothing. */
+function privateGetterOf(prototype: object): string | undefined {
+  for (let one = prototype; Object.getPrototypeOf(one) !== null; one = Object.getPrototypeOf(one))
+    for (const [name, { get }] of Object.entries(Object.getOwnPropertyDescriptors(one)))
+      if (get && /this\.#[\w$]+(?![\w$(])|__(?:classPrivateFieldGet|privateGet)\b/.test(String(get)))
+        return name;
+  return undefined;
 }
 
 /** A `toJSON` that was hidden on one object is no accident: it gives the form in which its author sends the object. */

@@ -22,7 +22,11 @@ export function keyValueSession(perform: Perform): KeyValueSession {
   const send = (operation: KeyValueOperation): Promise<unknown> => perform(operation);
   return {
     get: <Value>(key: string) => send({ op: "get", key }) as Promise<Value | undefined>,
-    put: (key, value) => send({ op: "put", key, value }) as Promise<void>,
+    put(key, value, options?: unknown) {
+      if (options !== undefined)
+        throw new OptionError("put takes only a key and a value. It has no options, and keys do not expire.");
+      return send({ op: "put", key, value }) as Promise<void>;
+    },
     delete: (key) => send({ op: "delete", key }) as Promise<void>,
   };
 }
@@ -50,7 +54,7 @@ export function validate(operation: unknown): CheckedOperation {
 }
 
 function refuseJsonLoss(key: unknown, value: unknown): void {
-  const loss = findJsonLoss(value, { allowsToJson: true, allowsInstances: true });
+  const loss = findJsonLoss(value, { allowsToJson: true, allowsInstances: true, checksGetters: true });
   if (loss !== undefined)
     throw new OptionError(
       `The value of ${JSON.stringify(key)} is stored as JSON, which would lose ${loss}. Put only plain objects, arrays, strings, finite numbers, booleans and null.`,

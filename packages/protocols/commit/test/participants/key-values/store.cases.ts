@@ -101,6 +101,33 @@ test("a value that JSON would change is refused", async (t) => {
   await t.throwsAsync(store.perform(id(1), put(Number.NaN)), { code: "COTERIE_OPTION" });
 });
 
+test("an instance is refused if it has a getter for a private field, unless it has toJSON", async (t) => {
+  class Money {
+    #cents = 500;
+    currency = "EUR";
+    get cents() {
+      return this.#cents;
+    }
+  }
+  class Line {
+    count = 2;
+    get total() {
+      return this.count * 5;
+    }
+  }
+  const store = keyValues({ name: "store" });
+  await t.throwsAsync(store.perform(id(1), put({ price: new (class Price extends Money {})() })), {
+    message: /private field "cents" of an instance of Price at price/,
+  });
+  await store.perform(id(1), put([new Line(), Object.assign(new Money(), { toJSON: () => 500 })]));
+  t.deepEqual(await store.perform(id(1), get), [{ count: 2 }, 500]);
+});
+
+test("put refuses options before it has an effect", (t) => {
+  const session = keyValues({ name: "store" }).session(async () => t.fail());
+  t.throws(() => session.put("x", 1, { ttlMs: 5 }), { code: "COTERIE_OPTION", message: /no options/ });
+});
+
 test("cut keys of transactions stay distinct after a restart, and only a durable store refuses its own", async (t) => {
   const world = new World({
     seed: 1,
