@@ -10,8 +10,8 @@ interface Subscriber {
   readonly token: number;
   /** Above `prefixesMax`, only the empty prefix. The subscriber then filters the topics itself. */
   prefixes: readonly string[];
-  /** How many prefixes the subscriber has. */
-  prefixCount: number;
+  /** The prefixes whose retained messages were sent. Empty if the publisher retains none. */
+  served: readonly string[];
   sequence: number;
   leaseEnds: number;
 }
@@ -72,7 +72,7 @@ export class Publisher<Message> {
 
   /** Replaces a subscriber's prefixes, and sends it the retained messages that match a new prefix or subscription. */
   subscribe(from: NodeId, { prefixes: wanted, subscription, topic: added, token }: PublishMessage): void {
-    const { leaseMs, subscribersMax, prefixesMax } = this.#bounds;
+    const { leaseMs, subscribersMax, prefixesMax, retainedMax } = this.#bounds;
     const known = this.#subscribers.get(from);
     if (wanted.length === 0) {
       if (known?.token === token) this.#subscribers.delete(from);
@@ -86,18 +86,14 @@ export class Publisher<Message> {
             incarnation: this.#nextIncarnation(),
             token,
             prefixes: [],
-            prefixCount: 0,
+            served: [],
             sequence: 0,
             leaseEnds: 0,
           };
-    const had = new Set(subscriber.prefixes);
-    // A subscriber lists its newest prefixes last.
-    const fresh =
-      subscriber.prefixCount > prefixesMax
-        ? wanted.slice(subscriber.prefixCount)
-        : wanted.filter((prefix) => !had.has(prefix));
+    const had = new Set(subscriber.served);
+    const fresh = wanted.filter((prefix) => !had.has(prefix));
     subscriber.prefixes = wanted.length > prefixesMax ? [""] : wanted;
-    subscriber.prefixCount = wanted.length;
+    subscriber.served = retainedMax > 0 ? wanted : [];
     subscriber.leaseEnds = this.#clock.now() + leaseMs;
     this.#subscribers.set(from, subscriber);
     if (fresh.length === 0 && (subscription === 0 || !wanted.includes(added))) return;

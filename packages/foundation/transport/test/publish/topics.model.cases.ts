@@ -163,6 +163,19 @@ test("above prefixesMax, each subscription gets its retained and its new message
   t.deepEqual([p.publish("x", "filtered again"), p.publish("e", "last")], [0, 1]);
 });
 
+test("above prefixesMax, a prefix that replaces another gets its retained message after lost updates", (t) => {
+  const { network, clock, flow, listen, p, s } = open("ps", { prefixesMax: 2, retainedMax: 9 });
+  for (const topic of "abcd") p.publish(topic, topic);
+  const heard = [..."abc"].map((prefix) => listen(s, prefix));
+  const late = [];
+  heard[0].subscription[Symbol.dispose]();
+  s.subscribe("p", "d", (message) => late.push(message));
+  network.flying = [];
+  clock.pass(200);
+  flow();
+  t.deepEqual([...heard, late].map(String), [..."abcd"]);
+});
+
 test("a loss is reported even if the next message matches no subscription", (t) => {
   const { network, flow, p, s } = open("ps", { prefixesMax: 1 });
   const losses = [];
