@@ -225,8 +225,10 @@ export class Table {
           SELECT 1 FROM outbox$held AS held WHERE held.queue = one.queue AND held.key = one.key AND held.id < one.id
         )
       ORDER BY ${order} LIMIT ${count}`;
+    // SQLite needs the equality to skip the rows before the candidates in the index.
+    const unheld = this.#database.pause ? `held_until = 0 AND ${candidates}` : "held_until BETWEEN 0 AND 0";
     // Both orders keep the database from reading the backlog of blocked keys by its ids.
-    const aroundBacklog = `SELECT * FROM (${oldest("held_until BETWEEN 0 AND 0", "held_until, id")}) AS unheld
+    const aroundBacklog = `SELECT * FROM (${oldest(unheld, "held_until, id")}) AS unheld
       UNION ALL SELECT * FROM (${oldest(`held_until BETWEEN 1 AND ${Number.MAX_SAFE_INTEGER}`, "id + 0")}) AS expired
       ORDER BY id LIMIT ${count}`;
     return `WITH outbox$held AS MATERIALIZED (SELECT id, queue, key, error FROM ${this.#name} WHERE ${this.#isHeld})

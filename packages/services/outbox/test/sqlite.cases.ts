@@ -158,6 +158,32 @@ test.serial("SQLite: a backlog is scanned in steps, and holds back no other queu
   t.deepEqual(await arrived(), [1]);
 });
 
+test.serial(
+  "SQLite: a claim skips the backlog of a held queue, also while many rows are blocked",
+  async (t) => {
+    const file = shared(t, "WAL");
+    const { relay, write, arrived } = await begin(t, { ...file, open: () => file.open() });
+    const outbox = await file.open();
+    file.run(`WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 15002)
+    INSERT INTO coterie_outbox (kind, queue, body) SELECT 'task', 'full', x'00' FROM n;
+    UPDATE coterie_outbox SET error = 'full', held_until = ${Date.now() + 100_000} WHERE id = 1;
+    UPDATE coterie_outbox SET queue = 'blocked', key = 'k', held_until = -10001 WHERE id > 10000;
+    UPDATE coterie_outbox SET error = 'bad', failed_at = 1 WHERE id = 10001`);
+    const prepare = file.own.prepare.bind(file.own);
+    const plans = [];
+    file.own.prepare = (sql) => {
+      if (sql.includes("AS unheld")) plans.push(...prepare(`EXPLAIN QUERY PLAN ${sql}`).all());
+      return prepare(sql);
+    };
+    await write([1]);
+    relay();
+    await until(async () => (await outbox.counts()).waiting === 15_001);
+    t.regex(plans.map(({ detail }) => detail).join("\n"), /_held \(held_until=\? AND id>\?\)/);
+    file.run("DELETE FROM coterie_outbox");
+    t.deepEqual(await arrived(), [1]);
+  },
+);
+
 test.serial("SQLite: a wrapper that does not show whether a transaction is open is refused", async (t) => {
   const { own } = shared(t, "WAL");
   const wrapper = { exec: (sql) => own.exec(sql), prepare: (sql) => own.prepare(sql) };
