@@ -22,12 +22,12 @@ export function footprintsOf(connection: Connection, texts: readonly string[]): 
   const owners = new Map(objects as [number, string][]);
   const explain = (text: string) => connection.prepare(`EXPLAIN ${text}`, false).all();
   // EXPLAIN names a virtual table only by its address. A function such as `json_each` is not in the schema.
-  const virtuals = new Map<string, string | undefined>();
-  const virtualAt = (address: string): string | undefined =>
+  const virtuals = new Map<string, string[]>();
+  const virtualAt = (address: string): string[] =>
     connection
       .rows("SELECT name FROM pragma_table_list WHERE schema = 'main' AND type = 'virtual'")
       .flat()
-      .find((name) => explain(`SELECT 1 FROM main.${quoted(name)}`).some((step) => step[5] === address));
+      .filter((name) => explain(`SELECT 1 FROM main.${quoted(name)}`).some((step) => step[5] === address));
   // The schema stores a temporary trigger without the word TEMP.
   const triggers = connection.rows(
     `SELECT '-- TRIGGER ' || name, sql FROM main.sqlite_schema WHERE type = 'trigger'
@@ -38,7 +38,7 @@ export function footprintsOf(connection: Connection, texts: readonly string[]): 
     const steps = explain(text);
     const tables = steps.flatMap(([, opcode, , page, home, detail]) => {
       if (opcode === "VOpen" || opcode === "VUpdate")
-        return getOrCreate(virtuals, detail, () => virtualAt(detail)) ?? [];
+        return getOrCreate(virtuals, detail, () => virtualAt(detail));
       return (/^(OpenRead|OpenWrite|ReopenIdx)$/.test(opcode) && home === 0 && owners.get(page)) || [];
     });
     const details = new Set(steps.map((step) => step[5]));

@@ -103,7 +103,9 @@ export class Recording implements Disposable {
       this.#changedHeader() !== undefined ||
       this.#session.changeset().length > 0 ||
       // With an integer key, the session has shown that the reported rows compare equal.
-      this.#addresses.keys().some((name) => tableOf(this.#connection, name)?.storedBy !== "integer key") ||
+      [...this.#addresses.keys()].some(
+        (name) => tableOf(this.#connection, name)?.storedBy !== "integer key",
+      ) ||
       sequenceChanges(this.#sequences, readSequences(this.#connection), []).length > 0
     );
   }
