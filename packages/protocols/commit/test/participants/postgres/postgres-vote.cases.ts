@@ -116,6 +116,26 @@ onPostgres(
   },
 );
 
+onPostgres("a reader of a foreign or temporary table keeps its lock without being prepared", async (t) => {
+  const database = await open(t, { size: 1 });
+  const { host, user } = database.server.address;
+  await database.admin.query(`CREATE EXTENSION IF NOT EXISTS postgres_fdw;
+    CREATE SERVER mirror FOREIGN DATA WRAPPER postgres_fdw OPTIONS (host '${host}', dbname 'postgres');
+    CREATE USER MAPPING FOR CURRENT_USER SERVER mirror OPTIONS (user '${user}');
+    CREATE FOREIGN TABLE mirrored (n int) SERVER mirror OPTIONS (table_name 'ballot')`);
+  const participant = await recovered(database);
+  await participant.perform(id(0), { text: "CREATE TEMPORARY TABLE scratch (n int)" });
+  await participant.commitAlone(id(0));
+  t.teardown(() => participant.abort(id(1)));
+  const isFree = () => database.scalar("SELECT pg_try_advisory_xact_lock(7)");
+  for (const table of ["mirrored", "scratch"]) {
+    await participant.perform(id(1), { text: `SELECT pg_advisory_xact_lock(7); SELECT n FROM ${table}` });
+    t.deepEqual([await participant.prepare(id(1), []), await isFree()], ["yes", false]);
+    await participant.commit(id(1));
+    t.true(await isFree());
+  }
+});
+
 onPostgres("if the return to the savepoint fails, only the first such vote fails", async (t) => {
   const before = (text) => text.startsWith("ROLLBACK TO") && Promise.reject(new Error("The proxy refuses."));
   const database = await open(t, { before });
