@@ -340,6 +340,22 @@ onServer("a transaction that only locks keeps its locks until the decision", asy
   t.deepEqual(await rows(`${lock} NOWAIT`), [[100]]);
 });
 
+onServer("with SERIALIZABLE, a plain read keeps its locks until the decision", async (t) => {
+  const serializable = server.pool();
+  serializable.pool.on("connection", (one) =>
+    one.query("SET SESSION TRANSACTION ISOLATION LEVEL SERIALIZABLE"),
+  );
+  const read = "SELECT money FROM account WHERE id = 78";
+  const [{ participant, on }, usual, id] = [await open(serializable), await open(), next()];
+  await on(id).query(read);
+  t.is(await participant.prepare(id, []), "yes");
+  await t.throwsAsync(rows(`${read} FOR UPDATE NOWAIT`));
+  await participant.commit(id);
+  t.deepEqual(await rows(`${read} FOR UPDATE NOWAIT`), [[100]]);
+  await usual.on(id).query(read);
+  t.is(await usual.participant.prepare(id, []), "read-only");
+});
+
 onServer("writes are refused while a table cannot roll back, until it is converted or listed", async (t) => {
   const running = await open();
   await rows("CREATE DATABASE archive");

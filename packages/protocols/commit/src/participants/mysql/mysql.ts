@@ -238,7 +238,7 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits, SharesDatabase {
     const { xid } = branch.names;
     const isReadOnly = await server.within(branch.isReadOnly());
     // The next holder of a lock must find the transaction prepared in its other databases.
-    branch.isHeld = isReadOnly && branch.mayLock;
+    branch.isHeld = isReadOnly && (branch.mayLock || (await server.within(branch.isSerializable())));
     if (branch.isHeld) return "yes";
     branch.hasEnded = true;
     await server.within(branch.run(`XA END ${xid}`));

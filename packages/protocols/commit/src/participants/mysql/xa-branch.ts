@@ -156,6 +156,11 @@ export class XaBranch {
     return this.#countersAtStart !== undefined && this.#countersAtStart === String(await this.run(counters));
   }
 
+  /** At this level, plain reads lock their rows too. */
+  async isSerializable(): Promise<boolean> {
+    return (await this.run(isolation)).some(([, level]) => level === "SERIALIZABLE");
+  }
+
   /** Returns the connection to the pool. Call this only if its XA transaction has ended and its lock is released. */
   release(): void {
     if (!this.#released) this.#connection?.release();
@@ -171,5 +176,7 @@ export class XaBranch {
 }
 
 const writing = /^\s*(?:INSERT|UPDATE|DELETE|REPLACE)\b/i;
+/** The variable's name depends on the server's version. */
+const isolation = "SHOW SESSION VARIABLES WHERE Variable_name IN ('transaction_isolation', 'tx_isolation')";
 const counters =
   "SHOW SESSION STATUS WHERE Variable_name IN ('Handler_write', 'Handler_update', 'Handler_delete')";
