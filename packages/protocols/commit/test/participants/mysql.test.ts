@@ -412,6 +412,31 @@ onServer("a table that cannot roll back is found on each way to it, and stops no
   t.deepEqual(await rows("SELECT n FROM attic.box"), [[0]]);
 });
 
+/** Returns "ran" or the error of a transaction with these statements, which is then rolled back. */
+async function tryOut({ participant, on }, ...texts: (string | [string, unknown[]])[]): Promise<string> {
+  const id = next();
+  try {
+    for (const text of texts) await on(id).query(...(typeof text === "string" ? [text] : text));
+    return "ran";
+  } catch (error) {
+    return String(error);
+  } finally {
+    await participant.abort(id);
+  }
+}
+
+onServer("a table or a value with the name of another database does not reach it", async (t) => {
+  await rows("CREATE DATABASE account");
+  t.teardown(() => rows("DROP DATABASE account"));
+  await rows("CREATE TABLE account.log (n int) ENGINE = MyISAM");
+  await rows("CREATE VIEW rich AS SELECT account.id FROM account");
+  const own = await open();
+  t.is(await tryOut(own, "UPDATE account SET money = 1 WHERE `account`.`id` = 77"), "ran");
+  t.is(await tryOut(own, ["INSERT INTO ?? VALUES (?, ?)", ["x", 77, "account.log"]]), "ran");
+  t.regex(await tryOut(own, ["UPDATE x, ??.?? SET n = ?", ["account", "log", 1]]), /account\.log/);
+  t.regex(await tryOut(own, ["UPDATE ?? SET n = 1", [["x", "account.log"]]]), /account\.log/);
+});
+
 onServer("a read's wait changes nothing that the session knows of its last statement", async (t) => {
   const { participant } = await open();
   const id = next();

@@ -200,7 +200,7 @@ test("MySQL's search reloads only the pool's database, whichever others were wri
   const engines = new TableEngines("shop", []);
   await engines.refresh(ask, "own");
   const first = asked.splice(0);
-  await engines.check(ask, ask, "INSERT INTO tenant.x VALUES (1)", ["tenant"]);
+  await engines.check(ask, ask, "INSERT INTO tenant.x VALUES (1)", [["tenant", "x"]]);
   t.not(asked.splice(0).length, 0);
   await engines.refresh(ask, "own");
   t.deepEqual(asked, first);

@@ -20,7 +20,7 @@ import { mysqlPeers, peersAmong, serverWithSpare } from "./mysql-peers.ts";
 import type { Ask, MysqlCallbackPool, MysqlConnection, MysqlPool } from "./mysql-pool.ts";
 import { type MysqlSession, mysqlSession } from "./mysql-session.ts";
 import { mysqlView } from "./mysql-view.ts";
-import { namedDatabases } from "./named-databases.ts";
+import { qualifiedNames } from "./named-databases.ts";
 import { TableEngines } from "./table-engines.ts";
 import { XaBranch } from "./xa-branch.ts";
 import { isReplica, type XaServer } from "./xa-server.ts";
@@ -213,7 +213,7 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits, SharesDatabase {
     const outside: Ask = (sql) => server.outside((ask) => ask(sql));
     return branch.query(text, values, options, async (own) => {
       const ask = readsLastResult.test(text) ? outside : own;
-      const named = mayLock || waits ? namedDatabases(text, values) : [];
+      const named = mayLock || waits ? qualifiedNames(text, values) : [];
       if (mayWrite || (mayLock && this.#engines.callsStoredFunction(text)))
         await this.#engines.check(ask, outside, text, named);
       if (waits)

@@ -1,7 +1,7 @@
 import { OptionError } from "@coterie/host";
 import { textOf, tokensOf } from "../sql-tokens.ts";
 import { type Ask, errorNumberOf } from "./mysql-pool.ts";
-import { namedDatabases } from "./named-databases.ts";
+import { type QualifiedName, qualifiedNames } from "./named-databases.ts";
 
 const target =
   /^(?:\s|\/\*[\s\S]*?\*\/|(?:#|--(?=\s))[^\n]*\n)*(?:INSERT|REPLACE|UPDATE|DELETE)(?:\s+(?:LOW_PRIORITY|HIGH_PRIORITY|DELAYED|QUICK|IGNORE|INTO|FROM)\b)*\s*(?:(`[^`]+`|[\w$]+)\s*\.\s*)?(`[^`]+`|[\w$]+)/i;
@@ -19,6 +19,14 @@ interface Reach {
   readonly unsafe: Set<Table>;
 }
 
+interface Catalog {
+  /** The names and engines of the tables and views. */
+  readonly tables: Awaited<ReturnType<Ask>>;
+  /** In lower case, as are `objects`. */
+  readonly routines: ReadonlySet<string>;
+  readonly objects: ReadonlySet<string>;
+}
+
 /** A server without its system tables has no list of routines. */
 const shown = (ask: Ask, sql: string): ReturnType<Ask> =>
   ask(sql).catch((error: unknown) => (notShown.includes(errorNumberOf(error)) ? [] : Promise.reject(error)));
@@ -26,6 +34,16 @@ const shown = (ask: Ask, sql: string): ReturnType<Ask> =>
 /** Means the same in every `sql_mode`. */
 const literal = (text: string): string =>
   `_utf8mb4 X'${Array.from(new TextEncoder().encode(text), (byte) => byte.toString(16).padStart(2, "0")).join("")}'`;
+
+const from = (kind: string, column: string, database: string): string =>
+  `FROM information_schema.${kind} WHERE ${column}_schema = ${literal(database)}`;
+
+async function readCatalog(ask: Ask, database: string): Promise<Catalog> {
+  const namesIn = (rows: Catalog["tables"]): string[] => rows.map(([name]) => name!.toLowerCase());
+  const tables = await ask(`SELECT table_name, engine ${from("tables", "table", database)}`);
+  const routines = namesIn(await shown(ask, `SELECT routine_name ${from("routines", "routine", database)}`));
+  return { tables, routines: new Set(routines), objects: new Set([...routines, ...namesIn(tables)]) };
+}
 
 /**
  * Knows the tables whose engine cannot roll back, such as MyISAM. A trigger, a view or a function can write any table, so one such
@@ -37,10 +55,10 @@ export class TableEngines {
   readonly #accepted: ReadonlySet<string>;
   #database = "";
   #databases: readonly string[] = [];
-  #functions: ReadonlySet<string> = new Set();
   #unsafeEngines: readonly unknown[] = [];
   #safe: Set<string> = new Set();
   /** For the pool's database, and those that a statement has named since the last refresh. */
+  #catalogs: Map<string, Catalog> = new Map();
   #reaches: Map<string, Reach> = new Map();
 
   constructor(participant: string, accepted: readonly string[]) {
@@ -57,9 +75,7 @@ export class TableEngines {
     this.#databases = (await list("schema_name FROM information_schema.schemata")).filter(
       (one) => !systemDatabases.includes(one),
     );
-    this.#functions = new Set(
-      await list("LOWER(routine_name) FROM information_schema.routines WHERE routine_schema = DATABASE()"),
-    );
+    this.#catalogs = new Map([[database, await readCatalog(ask, database)]]);
     this.#safe = new Set();
     const own = await this.#load(ask, database);
     this.#reaches = new Map([[database, own]]);
@@ -70,40 +86,57 @@ export class TableEngines {
   async #load(ask: Ask, first: string): Promise<Reach> {
     const [reached, unsafe] = [new Set([first]), new Set<Table>()];
     for (const database of reached) {
-      const from = (kind: string, column: string): string =>
-        `FROM information_schema.${kind} WHERE ${column}_schema = ${literal(database)}`;
-      for (const [table, engine] of await ask(`SELECT table_name, engine ${from("tables", "table")}`)) {
+      for (const [table, engine] of (await this.#catalogOf(ask, database)).tables) {
         const name = this.#nameOf([database, table!]);
         if (this.#unsafeEngines.includes(engine) && !this.#accepted.has(name)) unsafe.add([database, table!]);
         else this.#safe.add(name);
       }
       for (const definitions of [
-        `action_statement ${from("triggers", "event_object")}`,
-        `view_definition ${from("views", "table")}`,
-        `routine_definition ${from("routines", "routine")}`,
+        `action_statement ${from("triggers", "event_object", database)}`,
+        `view_definition ${from("views", "table", database)}`,
+        `routine_definition ${from("routines", "routine", database)}`,
       ])
         for (const [text] of await shown(ask, `SELECT ${definitions}`))
-          for (const other of this.#among(namedDatabases(text ?? ""))) reached.add(other);
+          for (const other of await this.#among(ask, qualifiedNames(text ?? ""))) reached.add(other);
     }
     const reach = { reached, unsafe };
     this.#reaches.set(first, reach);
     return reach;
   }
 
-  async #reachesOf(outside: Ask, named: readonly string[]): Promise<Reach[]> {
+  async #catalogOf(ask: Ask, database: string): Promise<Catalog> {
+    const catalog = this.#catalogs.get(database) ?? (await readCatalog(ask, database));
+    this.#catalogs.set(database, catalog);
+    return catalog;
+  }
+
+  async #reachesOf(outside: Ask, named: readonly QualifiedName[]): Promise<Reach[]> {
     const reaches: Reach[] = [];
-    for (const database of [this.#database, ...this.#among(named)])
+    for (const database of [this.#database, ...(await this.#among(outside, named))])
       reaches.push(this.#reaches.get(database) ?? (await this.#load(outside, database)));
     return reaches;
   }
 
   /** Returns the databases that a statement with these names can read, also through views and routines. */
-  async reached(outside: Ask, named: readonly string[]): Promise<string[]> {
-    return [...named, ...(await this.#reachesOf(outside, named)).flatMap(({ reached }) => [...reached])];
+  async reached(outside: Ask, named: readonly QualifiedName[]): Promise<string[]> {
+    const reaches = await this.#reachesOf(outside, named);
+    // A database or table may be newer than the last refresh.
+    return [
+      ...new Set([...named.map(([first]) => first), ...reaches.flatMap(({ reached }) => [...reached])]),
+    ];
   }
 
-  #among(named: readonly string[]): string[] {
-    return named.length === 0 ? [] : this.#databases.filter((one) => named.includes(one.toLowerCase()));
+  /** A table can have the name of a database, so `a.b` counts only if the database `a` has an object `b`. */
+  async #among(ask: Ask, named: readonly QualifiedName[]): Promise<string[]> {
+    if (named.length === 0) return [];
+    const [byFirst, found] = [Map.groupBy(named, ([first]) => first), [] as string[]];
+    for (const database of this.#databases) {
+      const names = byFirst.get(database.toLowerCase());
+      if (names === undefined) continue;
+      const { objects } = await this.#catalogOf(ask, database);
+      if (names.some(([, object]) => objects.has(object))) found.push(database);
+    }
+    return found;
   }
 
   #nameOf([database, name]: Table): string {
@@ -112,9 +145,10 @@ export class TableEngines {
 
   /** The server's own functions write no table. */
   callsStoredFunction(sql: string): boolean {
+    const routines = this.#catalogs.get(this.#database)?.routines;
     return tokensOf(sql, "mysql").some(
       (token, at, all) =>
-        all[at + 1] === "(" && (all[at - 1] === "." || this.#functions.has(textOf(token).toLowerCase())),
+        all[at + 1] === "(" && (all[at - 1] === "." || routines?.has(textOf(token).toLowerCase())),
     );
   }
 
@@ -122,7 +156,7 @@ export class TableEngines {
    * Throws `OptionError` if the changes of a statement that may write could outlast an abort. Asks only about unknown tables.
    * `outside` uses another connection: in MySQL, a query of `information_schema` would take the snapshot before the locks.
    */
-  async check(ask: Ask, outside: Ask, sql: string, named: readonly string[]): Promise<void> {
+  async check(ask: Ask, outside: Ask, sql: string, named: readonly QualifiedName[]): Promise<void> {
     for (const { unsafe } of await this.#reachesOf(outside, named)) {
       // The operator may have converted the tables since the last refusal.
       for (const table of unsafe) {
