@@ -14,7 +14,7 @@ const wordsOf = (text: string): ReadonlySet<unknown> => new Set(text.split(/\s+/
 
 const writing = wordsOf("insert update delete replace");
 /** Other statements, such as CALL, may do anything. */
-const readable = wordsOf("select with values ( set reset show savepoint release rollback lock notify");
+const readable = wordsOf("select with values ( set reset show savepoint release rollback lock notify use");
 const beginsQuery = wordsOf("select with values table");
 const afterTables = wordsOf("where group having window order limit returning set union intersect except for");
 /** The words before a parenthesis that call no function of the user, and read no table. */

@@ -437,6 +437,48 @@ onServer("a table or a value with the name of another database does not reach it
   t.regex(await tryOut(own, ["UPDATE ?? SET n = 1", [["x", "account.log"]]]), /account\.log/);
 });
 
+onServer("USE and EXECUTE do not hide a table that cannot roll back", async (t) => {
+  await rows("CREATE DATABASE tenant");
+  t.teardown(() => rows("DROP DATABASE tenant"));
+  await rows("CREATE TABLE tenant.log (n int) ENGINE = MyISAM");
+  const write = "INSERT INTO log VALUES (1)";
+  await rows(`CREATE FUNCTION tenant.note() RETURNS int DETERMINISTIC BEGIN ${write}; RETURN 1; END`);
+  const own = await open(server.pool({ connectionLimit: 1, multipleStatements: true }));
+  const prepare = "PREPARE one FROM 'INSERT INTO tenant.log VALUES (1)'";
+  t.regex(await tryOut(own, prepare, "EXECUTE one"), /refuses writes/);
+  t.regex(await tryOut(own, `USE tenant; ${write}`), /tenant\.log/);
+  t.regex(await tryOut(own, "USE tenant; SELECT note()"), /tenant\.log/);
+  t.is(await tryOut(own, "USE tenant", "SELECT n FROM log FOR UPDATE"), "ran");
+  // The connection keeps its database in the pool.
+  for (const text of [write, "SELECT note()"]) t.regex(await tryOut(own, text), /tenant\.log/);
+  t.is(await tryOut(own, "USE test", add(76)), "ran");
+  t.regex(await tryOut(own, ["USE ??", ["tenant"]], write), /tenant\.log/);
+  t.deepEqual(await rows("SELECT n FROM tenant.log"), []);
+  await rows("ALTER TABLE tenant.log ENGINE = InnoDB");
+  t.is(await tryOut(own, write), "ran");
+});
+
+onServer("a plain read waits for the database that USE or EXECUTE reaches", async (t) => {
+  await rows("CREATE DATABASE IF NOT EXISTS staging");
+  await rows("DROP DATABASE IF EXISTS archive");
+  for (const [n, [first, text]] of [
+    ["USE test", "SELECT money FROM account WHERE id = 75"],
+    ["PREPARE one FROM 'SELECT money FROM test.account WHERE id = 75'", "EXECUTE one"],
+  ].entries()) {
+    const [writer, reader] = [await open(), await open(server.pool({ database: "staging" }))];
+    const [written, id] = [next(), next()];
+    await reader.on(id).query(first);
+    await writer.on(written).query(add(75));
+    await writer.participant.prepare(written, []);
+    const waiting = reader.participant.perform(id, { text }, () => true);
+    await sleep(200);
+    await writer.participant.commit(written);
+    const result = await waiting;
+    await reader.participant.abort(id);
+    t.like(result, { rows: [{ money: 101 + n }] });
+  }
+});
+
 onServer("a read's wait changes nothing that the session knows of its last statement", async (t) => {
   const { participant } = await open();
   const id = next();

@@ -200,7 +200,11 @@ test("MySQL's search reloads only the pool's database, whichever others were wri
   const engines = new TableEngines("shop", []);
   await engines.refresh(ask, "own");
   const first = asked.splice(0);
-  await engines.check(ask, ask, "INSERT INTO tenant.x VALUES (1)", [["tenant", "x"]]);
+  await engines.check(ask, ask, {
+    text: "INSERT INTO tenant.x VALUES (1)",
+    names: [["tenant", "x"]],
+    current: "own",
+  });
   t.not(asked.splice(0).length, 0);
   await engines.refresh(ask, "own");
   t.deepEqual(asked, first);

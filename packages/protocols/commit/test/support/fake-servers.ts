@@ -247,7 +247,7 @@ export class FakeMysql extends FakeServer {
     } else if (sql === "XA RECOVER") return [...this.prepared.keys()].map((name) => [0x636f7465, 0, 0, name]);
     else if (sql.includes("read_only, GET_LOCK")) {
       session.locks.add(lock);
-      return [[0, 0, 1, 1]];
+      return [[0, 0, 1, 1, null]];
     } else if (sql.startsWith("DO RELEASE_LOCK")) session.locks.delete(lock);
     else if (/^(UPDATE|SELECT pay)/.test(sql)) work.hasChanges = ++session.writes;
     else if (sql.startsWith("SHOW")) return [[session.writes]];

@@ -20,7 +20,7 @@ import { mysqlPeers, peersAmong, serverWithSpare } from "./mysql-peers.ts";
 import type { Ask, MysqlCallbackPool, MysqlConnection, MysqlPool } from "./mysql-pool.ts";
 import { type MysqlSession, mysqlSession } from "./mysql-session.ts";
 import { mysqlView } from "./mysql-view.ts";
-import { qualifiedNames } from "./named-databases.ts";
+import { namedDatabases } from "./named-databases.ts";
 import { TableEngines } from "./table-engines.ts";
 import { XaBranch } from "./xa-branch.ts";
 import { isReplica, type XaServer } from "./xa-server.ts";
@@ -211,17 +211,18 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits, SharesDatabase {
     branch.mayLock ||= mayLock;
     const server = this.#server!;
     const outside: Ask = (sql) => server.outside((ask) => ask(sql));
-    return branch.query(text, values, options, async (own) => {
+    const named = namedDatabases(text, values);
+    return branch.query({ ...options, sql: text }, values, named.switches, async (own) => {
       const ask = readsLastResult.test(text) ? outside : own;
-      const named = mayLock || waits ? qualifiedNames(text, values) : [];
-      if (mayWrite || (mayLock && this.#engines.callsStoredFunction(text)))
-        await this.#engines.check(ask, outside, text, named);
+      const statement = { ...named, text, current: branch.database ?? this.#database };
+      if (mayWrite || (mayLock && (await this.#engines.callsStoredFunction(outside, statement))))
+        await this.#engines.check(ask, outside, statement);
       if (waits)
         await branch.awaitEarlierCommits(
           server,
           this.#host,
           ask,
-          await this.#engines.reached(outside, named),
+          await this.#engines.reached(outside, statement),
         );
     });
   }

@@ -1,7 +1,7 @@
 import { OptionError } from "@coterie/host";
 import { textOf, tokensOf } from "../sql-tokens.ts";
 import { type Ask, errorNumberOf } from "./mysql-pool.ts";
-import { type QualifiedName, qualifiedNames } from "./named-databases.ts";
+import { type Named, namedDatabases, type QualifiedName } from "./named-databases.ts";
 
 const target =
   /^(?:\s|\/\*[\s\S]*?\*\/|(?:#|--(?=\s))[^\n]*\n)*(?:INSERT|REPLACE|UPDATE|DELETE)(?:\s+(?:LOW_PRIORITY|HIGH_PRIORITY|DELAYED|QUICK|IGNORE|INTO|FROM)\b)*\s*(?:(`[^`]+`|[\w$]+)\s*\.\s*)?(`[^`]+`|[\w$]+)/i;
@@ -12,6 +12,12 @@ const notShown: readonly unknown[] = [1044, 1049, 1109, 1142, 1146];
 const systemDatabases: readonly string[] = ["information_schema", "mysql", "performance_schema", "sys"];
 
 type Table = readonly [database: string, name: string];
+
+export interface Statement extends Named {
+  readonly text: string;
+  /** The session's database. USE changes it, also for later transactions on the connection. */
+  readonly current: string;
+}
 
 /** The databases that a statement can reach through one database, and their tables that cannot roll back. */
 interface Reach {
@@ -47,8 +53,8 @@ async function readCatalog(ask: Ask, database: string): Promise<Catalog> {
 
 /**
  * Knows the tables whose engine cannot roll back, such as MyISAM. A trigger, a view or a function can write any table, so one such
- * table stops all writes that reach its database. A statement reaches the pool's database, those that it names, and those that
- * their triggers, views and routines name.
+ * table stops all writes that reach its database. A statement reaches the pool's and the session's database, those that it names,
+ * and those that their triggers, views and routines name.
  */
 export class TableEngines {
   readonly #participant: string;
@@ -97,7 +103,7 @@ export class TableEngines {
         `routine_definition ${from("routines", "routine", database)}`,
       ])
         for (const [text] of await shown(ask, `SELECT ${definitions}`))
-          for (const other of await this.#among(ask, qualifiedNames(text ?? ""))) reached.add(other);
+          for (const other of await this.#among(ask, namedDatabases(text ?? "").names)) reached.add(other);
     }
     const reach = { reached, unsafe };
     this.#reaches.set(first, reach);
@@ -110,19 +116,27 @@ export class TableEngines {
     return catalog;
   }
 
-  async #reachesOf(outside: Ask, named: readonly QualifiedName[]): Promise<Reach[]> {
+  async #reachesOf(outside: Ask, { current, names, executes }: Statement): Promise<Reach[]> {
+    const others = executes ? this.#databases : await this.#among(outside, names);
     const reaches: Reach[] = [];
-    for (const database of [this.#database, ...(await this.#among(outside, named))])
+    for (const database of new Set([
+      this.#database,
+      ...(systemDatabases.includes(current) ? [] : [current]),
+      ...others,
+    ]))
       reaches.push(this.#reaches.get(database) ?? (await this.#load(outside, database)));
     return reaches;
   }
 
-  /** Returns the databases that a statement with these names can read, also through views and routines. */
-  async reached(outside: Ask, named: readonly QualifiedName[]): Promise<string[]> {
-    const reaches = await this.#reachesOf(outside, named);
+  /** Returns the databases that a statement can read, also through views and routines. */
+  async reached(outside: Ask, statement: Statement): Promise<string[]> {
+    const reaches = await this.#reachesOf(outside, statement);
     // A database or table may be newer than the last refresh.
     return [
-      ...new Set([...named.map(([first]) => first), ...reaches.flatMap(({ reached }) => [...reached])]),
+      ...new Set([
+        ...statement.names.map(([first]) => first),
+        ...reaches.flatMap(({ reached }) => [...reached]),
+      ]),
     ];
   }
 
@@ -134,7 +148,7 @@ export class TableEngines {
       const names = byFirst.get(database.toLowerCase());
       if (names === undefined) continue;
       const { objects } = await this.#catalogOf(ask, database);
-      if (names.some(([, object]) => objects.has(object))) found.push(database);
+      if (names.some(([, object]) => object === undefined || objects.has(object))) found.push(database);
     }
     return found;
   }
@@ -144,11 +158,11 @@ export class TableEngines {
   }
 
   /** The server's own functions write no table. */
-  callsStoredFunction(sql: string): boolean {
-    const routines = this.#catalogs.get(this.#database)?.routines;
-    return tokensOf(sql, "mysql").some(
+  async callsStoredFunction(outside: Ask, { text, current, switches }: Statement): Promise<boolean> {
+    const { routines } = await this.#catalogOf(outside, current);
+    return tokensOf(text, "mysql").some(
       (token, at, all) =>
-        all[at + 1] === "(" && (all[at - 1] === "." || routines?.has(textOf(token).toLowerCase())),
+        all[at + 1] === "(" && (switches || all[at - 1] === "." || routines.has(textOf(token).toLowerCase())),
     );
   }
 
@@ -156,8 +170,8 @@ export class TableEngines {
    * Throws `OptionError` if the changes of a statement that may write could outlast an abort. Asks only about unknown tables.
    * `outside` uses another connection: in MySQL, a query of `information_schema` would take the snapshot before the locks.
    */
-  async check(ask: Ask, outside: Ask, sql: string, named: readonly QualifiedName[]): Promise<void> {
-    for (const { unsafe } of await this.#reachesOf(outside, named)) {
+  async check(ask: Ask, outside: Ask, statement: Statement): Promise<void> {
+    for (const { unsafe } of await this.#reachesOf(outside, statement)) {
       // The operator may have converted the tables since the last refusal.
       for (const table of unsafe) {
         if (await this.#isUnsafe(ask, outside, table))
@@ -165,7 +179,7 @@ export class TableEngines {
         unsafe.delete(table);
       }
     }
-    const [, database = this.#database, table] = (target.exec(sql) ?? []).map((name) =>
+    const [, database = statement.current, table] = (target.exec(statement.text) ?? []).map((name) =>
       name?.replaceAll("`", ""),
     );
     if (table === undefined || database === "") return;

@@ -46,6 +46,8 @@ export class XaBranch {
   preparedAt: number | undefined;
   /** Whether the server was already read-only at the start, as for an administrator's job. That is then no sign of a failover. */
   beganReadOnly = false;
+  /** The session's database, which USE may have changed, also in an earlier transaction. */
+  database: string | undefined;
   #latest: Promise<unknown> | undefined;
   readonly #pool: ConnectionQueue<MysqlConnection>;
   readonly #claim: Claim;
@@ -68,8 +70,9 @@ export class XaBranch {
     this.#connection = connection;
     // mysql2 compiles and keeps a parser for each list of column names, so these must not contain the lock's name.
     const locks = `GET_LOCK(${this.names.lock}, 0) AS branch_lock, GET_LOCK(${sessionLock()}, 0) AS session_lock`;
-    const [row] = await run(connection, `SELECT ${readOnlyVariables}, ${locks}`);
-    this.beganReadOnly = isReadOnly(row?.slice(0, -2) ?? []);
+    const [row] = await run(connection, `SELECT ${readOnlyVariables}, ${locks}, DATABASE()`);
+    this.beganReadOnly = isReadOnly(row?.slice(0, -3) ?? []);
+    this.database = row?.at(-1) ?? undefined;
     if (!writing.test(firstQuery)) this.#countersAtStart = String(await run(connection, counters));
     await run(connection, `XA START ${this.names.xid}`);
     this.#claim.session = this.names.lock;
@@ -109,11 +112,11 @@ export class XaBranch {
     return this.#use((connection) => run(connection, sql));
   }
 
-  /** `before` runs when the earlier queries have ended. */
+  /** `before` runs when the earlier queries have ended. `switches`: the text has a USE statement. */
   async query(
-    sql: string,
+    query: DriverOptions & { readonly sql: string },
     values: unknown,
-    options: DriverOptions | undefined,
+    switches: boolean | undefined,
     before: (ask: Ask) => Promise<void>,
   ): Promise<[result: unknown, fields: unknown]> {
     try {
@@ -125,11 +128,13 @@ export class XaBranch {
         };
         await earlier?.catch(ignore);
         await before((text) => run(own(), text));
-        return own().query({ ...options, sql }, values);
+        const result = await own().query(query, values);
+        if (switches) this.database = (await run(own(), "SELECT DATABASE()"))[0]![0] ?? undefined;
+        return result;
       });
       this.#latest = sent;
       const result = await sent;
-      if (writing.test(sql)) this.#countersAtStart = undefined;
+      if (writing.test(query.sql)) this.#countersAtStart = undefined;
       return result;
     } catch (error) {
       this.failure ??= error;
