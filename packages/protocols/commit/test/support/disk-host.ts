@@ -5,7 +5,7 @@ const clock = {
   now: () => performance.now(),
   wall: () => Date.now(),
   wake(at: number, act: () => void) {
-    const timer = setTimeout(act, at - performance.now());
+    const timer = setTimeout(act, Math.max(0, at - performance.now()));
     return () => clearTimeout(timer);
   },
 };

@@ -1,5 +1,5 @@
 const token =
-  /--.*|\/\*[\s\S]*?(?:\*\/|$)|'[^']*'|"[^"]*"|`[^`]*`|\[[^\]]*\]|\?\d*|[:@#]?[\w$\x80-\uffff]+|[^\s;]/g;
+  /--[^\n]*|\/\*[\s\S]*?(?:\*\/|$)|'[^']*'|"[^"]*"|`[^`]*`|\[[^\]]*\]|\?\d*|[:@#]?[\w$\x80-\uffff]+|[^\s;]/g;
 
 /** Splits SQL into its tokens, without comments and semicolons. */
 export function tokensOf(text: string): string[] {
