@@ -1,4 +1,5 @@
 // Carries stored values through JavaScript unchanged. A string could not hold invalid text.
+import { compareBytes } from "@coterie/node-kit";
 
 /** An integer, a real number, a blob, NULL, or the bytes of a text in hexadecimal. */
 export type Cell = bigint | number | Uint8Array | null | string;
@@ -17,7 +18,7 @@ export function bind(cell: Cell): Cell[] {
 
 export function isSame(one: Cell | undefined, other: Cell | undefined): boolean {
   return one instanceof Uint8Array && other instanceof Uint8Array
-    ? Buffer.compare(one, other) === 0
+    ? compareBytes(one, other) === 0
     : Object.is(one, other);
 }
 

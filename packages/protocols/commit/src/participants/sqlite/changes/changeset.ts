@@ -1,4 +1,5 @@
 // Reads the changesets of SQLite's session extension. The format is described at the top of `sqlite3session.c`.
+// Only Node.js runs this code. It reaches `Buffer` through `globalThis`, so that bundlers for browsers add no substitute.
 import type { Connection } from "../connection.ts";
 import type { Cell } from "./cells.ts";
 import type { RowChange } from "./replay.ts";
@@ -15,7 +16,7 @@ const marks = { table: 0x54, insert: 18, delete: 9 } as const;
 const types = { absent: 0, integer: 1, real: 2, text: 3, null: 5 } as const;
 
 export function readChangeset(connection: Connection, changeset: Uint8Array): ChangesetTable[] {
-  const bytes = Buffer.from(changeset.buffer, changeset.byteOffset, changeset.length);
+  const bytes = globalThis.Buffer.from(changeset.buffer, changeset.byteOffset, changeset.length);
   const encoding: string = connection.value("PRAGMA encoding");
   const tables: ChangesetTable[] = [];
   let at = 0;
@@ -62,6 +63,6 @@ export function readChangeset(connection: Connection, changeset: Uint8Array): Ch
 /** A changeset has its texts in UTF-8, and a cell in the database's encoding. */
 function encoded(text: Buffer, encoding: string): Buffer {
   if (encoding === "UTF-8") return text;
-  const wide = Buffer.from(text.toString(), "utf16le");
+  const wide = globalThis.Buffer.from(text.toString(), "utf16le");
   return encoding === "UTF-16be" ? wide.swap16() : wide;
 }
