@@ -435,6 +435,8 @@ onServer("a table or a value with the name of another database does not reach it
   t.is(await tryOut(own, ["INSERT INTO ?? VALUES (?, ?)", ["x", 77, "account.log"]]), "ran");
   t.regex(await tryOut(own, ["UPDATE x, ??.?? SET n = ?", ["account", "log", 1]]), /account\.log/);
   t.regex(await tryOut(own, ["UPDATE ?? SET n = 1", [["x", "account.log"]]]), /account\.log/);
+  await rows("CREATE TABLE account.fresh (n int)");
+  t.regex(await tryOut(own, "INSERT INTO account.fresh VALUES (1)"), /account\.log/);
 });
 
 onServer("USE and EXECUTE do not hide a table that cannot roll back", async (t) => {

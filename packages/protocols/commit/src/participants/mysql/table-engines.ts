@@ -171,7 +171,13 @@ export class TableEngines {
    * `outside` uses another connection: in MySQL, a query of `information_schema` would take the snapshot before the locks.
    */
   async check(ask: Ask, outside: Ask, statement: Statement): Promise<void> {
-    for (const { unsafe } of await this.#reachesOf(outside, statement)) {
+    const [, database = statement.current, table] = (target.exec(statement.text) ?? []).map((name) =>
+      name?.replaceAll("`", ""),
+    );
+    // The target's qualifier is a database, even if the table is newer than the last refresh.
+    const names: readonly QualifiedName[] =
+      database === statement.current ? statement.names : [...statement.names, [database.toLowerCase()]];
+    for (const { unsafe } of await this.#reachesOf(outside, { ...statement, names })) {
       // The operator may have converted the tables since the last refusal.
       for (const table of unsafe) {
         if (await this.#isUnsafe(ask, outside, table))
@@ -179,9 +185,6 @@ export class TableEngines {
         unsafe.delete(table);
       }
     }
-    const [, database = statement.current, table] = (target.exec(statement.text) ?? []).map((name) =>
-      name?.replaceAll("`", ""),
-    );
     if (table === undefined || database === "") return;
     const name = this.#nameOf([database, table]);
     if (this.#safe.has(name) || this.#accepted.has(name)) return;
