@@ -46,9 +46,11 @@ function guardedTables(connection: Connection, used: readonly string[]): [name: 
     types.set(name, type);
     if (type !== "virtual" && type !== "shadow") return;
     // A virtual table can have no triggers. But other triggers may write to it, and it may read a table that it names.
-    const sources = `SELECT tbl_name FROM main.sqlite_schema WHERE type = 'trigger'
+    const sources = `SELECT tbl_name FROM main.sqlite_schema WHERE (type = 'trigger' AND instr(lower(sql), ?))
       OR instr((SELECT lower(sql) FROM main.sqlite_schema WHERE lower(name) = ? AND rootpage = 0), lower(name))`;
-    for (const [source] of connection.rows(sources, name)) add(folded(source));
+    // A shadow table has its virtual table's name and a suffix. SQL doubles the quotes in a name.
+    const [mention] = (type === "shadow" ? name.replace(/_[^_]*$/, "") : name).split(/["'`]/);
+    for (const [source] of connection.rows(sources, mention, name)) add(folded(source));
   };
   for (const name of used) add(folded(name));
   return [...types].filter(

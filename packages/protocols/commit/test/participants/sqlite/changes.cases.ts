@@ -244,7 +244,10 @@ test("a temporary trigger that could hide written rows is refused", async (t) =>
   t.regex((await refusalOf(t, tables + hides, write)) ?? "", /RAISE\(IGNORE\)/);
   t.regex((await refusalOf(t, tables, hides, write, "DROP TRIGGER skips")) ?? "", /RAISE\(IGNORE\)/);
   t.is(await refusalOf(t, tables + hides, "INSERT INTO y SELECT * FROM x"), undefined);
-  for (const harmless of [trigger("", "AFTER"), trigger("TEMP", "BEFORE")])
+  for (const harmless of [
+    trigger("", "AFTER"),
+    trigger("TEMP", "BEFORE").replace("BEGIN", "BEGIN SELECT 1 AS after;"),
+  ])
     t.is(await refusalOf(t, tables + harmless, write), undefined, harmless);
 });
 

@@ -161,7 +161,8 @@ test("until the decision, other connections cannot write the tables that a trans
     "DELETE FROM shows",
     "SELECT * FROM shows, coterie_promises, sqlite_schema",
   ]) {
-    const { admin, end } = await prepared(t, schema, text, "INSERT INTO seats VALUES (1)");
+    const pragmas = ["PRAGMA defer_foreign_keys = ON", "PRAGMA table_info(other)"];
+    const { admin, end } = await prepared(t, schema, ...pragmas, text, "INSERT INTO seats VALUES (1)");
     t.throws(() => admin.exec(write), locked, text);
     admin.exec("INSERT INTO other VALUES (1)");
     await end();
@@ -179,6 +180,7 @@ test("until the decision, other connections cannot write the tables that a trans
 test("a full-text index locks the tables and views that lead to it", async (t) => {
   const schema = `CREATE TABLE x (n); CREATE TABLE other (n); CREATE TABLE pages (word);
     CREATE VIRTUAL TABLE words USING fts5(word); CREATE VIRTUAL TABLE search USING fts5(word, content = pages);
+    CREATE TRIGGER stamps AFTER INSERT ON other BEGIN UPDATE other SET n = 2; END;
     CREATE VIEW entry AS SELECT word FROM words;
     CREATE TRIGGER indexes INSTEAD OF INSERT ON entry BEGIN INSERT INTO words VALUES (NEW.word); END`;
   for (const [text, direct] of [

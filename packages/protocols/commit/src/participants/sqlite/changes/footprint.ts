@@ -14,6 +14,10 @@ export interface Footprint {
 /** Any other statement may take effect when it is explained, or change what the names in the other queries mean. */
 const explainable = /^(select|values|with|insert|replace|update|delete|savepoint|release|rollback)$/i;
 
+/** These read no rows, and do not change which tables other queries use. */
+const harmless =
+  /^pragma (main \. )?(defer_foreign_keys|user_version|database_list|foreign_key_list|(table|index)_(x?info|list))\b/i;
+
 /** Must be called in the queries' transaction, with its session: without one, a DELETE may open no table. */
 export function footprintsOf(connection: Connection, texts: readonly string[]): Footprint[] {
   const objects = connection.rows(
@@ -45,7 +49,9 @@ export function footprintsOf(connection: Connection, texts: readonly string[]): 
     return { tables, texts: [text, ...triggers.flatMap(([mark, sql]) => (details.has(mark) ? sql : []))] };
   };
   try {
-    if (texts.every((text) => explainable.test(tokensOf(text)[0] ?? ""))) return texts.map(footprintOf);
+    const others = texts.filter((text) => !explainable.test(tokensOf(text)[0] ?? ""));
+    if (others.every((text) => harmless.test(tokensOf(text).join(" "))))
+      return texts.filter((text) => !others.includes(text)).map(footprintOf);
   } catch {
     // Assuming that the queries use everything is always safe.
   }
