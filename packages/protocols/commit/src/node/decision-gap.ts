@@ -1,9 +1,9 @@
-import type { Host, NodeId } from "@coterie/host";
+import { type Host, type NodeId, TimeoutError } from "@coterie/host";
 import type { Consensus } from "@coterie/log-engine";
 import type { DecisionCommand } from "../core/replicated/decision-machine.ts";
-import type { Identity } from "../gen/commit.ts";
 import type { DecisionLog } from "../options.ts";
 import { whenRestored } from "../participants/replicated/restored-warning.ts";
+import type { CoordinatorLog } from "./coordinator-log.ts";
 import { wallOf } from "./log-identity.ts";
 
 type Gap = Pick<DecisionCommand, "lostUntil" | "foundedAt" | "history">;
@@ -19,9 +19,10 @@ export class DecisionGap {
   #isRestored = false;
   #hasHadLeader = false;
 
-  constructor(host: Host, log: DecisionLog, identity: Identity, voters: readonly NodeId[]) {
+  constructor(host: Host, log: DecisionLog, own: CoordinatorLog, voters: readonly NodeId[]) {
     this.#host = host;
     this.#log = log;
+    const { identity } = own;
     const openedAt = wallOf(host);
     // Otherwise, the other voters bring this folder up to date.
     const isOnItsOwn = host.isAdopted === true || voters.join() === host.id;
@@ -29,10 +30,20 @@ export class DecisionGap {
     this.#lostUntil = isOnItsOwn && identity.upgradedAt === 0 ? identity.createdAt : 0;
     whenRestored(log, () => {
       this.#isRestored = true;
-      this.#lostUntil = Math.max(this.#lostUntil, openedAt);
+      this.#lostUntil = Math.max(this.#lostUntil, isOnItsOwn ? openedAt : wallOf(host));
       // The next start no longer knows the time. If this fails, the next question carries it.
       this.since().catch(() => {});
     });
+    // After an error, the next start tries again.
+    if (identity.isUpgradedVoter) this.#endUpgrade(own).catch(() => {});
+  }
+
+  /** Once the log of 1.x has a command in this format, an empty log is a new one. */
+  async #endUpgrade(own: CoordinatorLog): Promise<void> {
+    const isLate = (error: unknown): Promise<boolean> | true =>
+      error instanceof TimeoutError || Promise.reject(error);
+    while (await this.since().then(() => false, isLate));
+    await own.append([{ kind: { $case: "identity", value: { ...own.identity, isUpgradedVoter: false } } }]);
   }
 
   get #gap(): Gap {
@@ -46,15 +57,12 @@ export class DecisionGap {
   /** A member knows of a copy only once the log has a leader, which this waits for. */
   async #stored(): Promise<number | undefined> {
     const { lostUntil, history } = await this.#log.read("" as never, { consistency: "linearizable" });
-    const own = historyOf(this.#log);
+    const { own, isRecovered } = historyOf(this.#log);
     const newHistory = own === history ? undefined : own;
+    // A state of 1.x names no history.
+    const mayHaveGap = history !== undefined || isRecovered;
     // The member that has found the copy has crashed before it stored the time, or has not stored it yet.
-    if (
-      history !== undefined &&
-      newHistory !== undefined &&
-      newHistory !== this.#newHistory &&
-      !this.#isRestored
-    )
+    if (mayHaveGap && newHistory !== undefined && newHistory !== this.#newHistory && !this.#isRestored)
       this.#lostUntil = Math.max(this.#lostUntil, wallOf(this.#host));
     this.#newHistory = newHistory;
     this.#hasHadLeader = true;
@@ -77,8 +85,11 @@ export class DecisionGap {
 }
 
 /** An adoption and `beginFrom` change the history's id, and `recoverQuorum` its term. Not every replicated log reports them. */
-function historyOf(log: object): string | undefined {
+function historyOf(log: object): { own: string | undefined; isRecovered: boolean } {
   const member: Partial<Pick<Consensus<never, unknown, never, unknown>, "inspect">> = log;
   const { historyId, recoveredIn = 0 } = member.inspect?.() ?? {};
-  return historyId === undefined ? undefined : `${historyId}/${recoveredIn}`;
+  return {
+    own: historyId === undefined ? undefined : `${historyId}/${recoveredIn}`,
+    isRecovered: recoveredIn > 0,
+  };
 }

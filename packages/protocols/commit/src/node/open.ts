@@ -122,7 +122,7 @@ export async function createCoordinator(
     log,
     incarnation,
     decisionLog,
-    gap: decisionLog && new DecisionGap(host, decisionLog, identity, chosen.voters),
+    gap: decisionLog && new DecisionGap(host, decisionLog, log, chosen.voters),
   });
   await node.firstAttempts();
   return closable(node);

@@ -5,6 +5,7 @@ import test from "ava";
 import { decisionMachine } from "../../src/core/replicated/decision-machine.ts";
 import { startOf } from "../../src/core/transaction-id.ts";
 import { createCoordinator, LostError } from "../../src/index.ts";
+import { CoordinatorLog } from "../../src/node/coordinator-log.ts";
 
 /** A database on a server of its own, which outlives its node. It hides its transactions while it has an `error` or `isWrong`. */
 function database(name) {
@@ -423,4 +424,28 @@ test("a recovered log knows of its gap, also if its first start has stored no co
   await world.runFor(8_000);
   t.deepEqual([west.outcome, east.outcome], ["committed", undefined]);
   t.is(await commitByHand(), "committed");
+});
+
+test("an upgraded voter does not take a later log for that of 1.x", async (t) => {
+  const remove = async (disk, path) => {
+    for (const name of await disk.list(path).catch(() => [])) await remove(disk, `${path}/${name}`);
+    await disk.remove(path).catch(() => {});
+  };
+  const { world, west, east, commitHalf } = await bank(
+    { ...replicated, voters: ["n1", "n2"] },
+    undefined,
+    async (host) => {
+      if (host.epoch > 1) return remove(host.disk, "raft");
+      await using log = await CoordinatorLog.open(host, 1);
+      await log.append([
+        { kind: { $case: "identity", value: { ...log.identity, upgradedAt: 1, isUpgradedVoter: true } } },
+      ]);
+    },
+  );
+  await world.runFor(2_000);
+  await commitHalf();
+  for (const id of world.ids) world.start(id);
+  await world.runFor(8_000);
+  t.deepEqual([west.outcome, east.outcome], ["committed", undefined]);
+  t.deepEqual(world.failures, []);
 });
