@@ -53,10 +53,7 @@ export function declineUpgrade(request: IncomingMessage, stream: Duplex, head: B
 /** Gives the connection back to the server, beginning with the same request without its offer. */
 function parseAgain(server: Server, request: IncomingMessage, head: Buffer): void {
   const { method, url, httpVersion, rawHeaders, socket } = request;
-  const lines = rawHeaders.flatMap((name, i) =>
-    i % 2 === 0 && name.toLowerCase() !== "upgrade" ? [`${name}:${rawHeaders[i + 1]}\r\n`] : [],
-  );
-  const start = Buffer.from(`${method} ${url} HTTP/${httpVersion}\r\n${lines.join("")}\r\n`, "latin1");
+  const start = withFields(`${method} ${url} HTTP/${httpVersion}`, rawHeaders);
   socket.unshift(Buffer.concat([start, ...bodyOf(request), head]));
   // The response before this request may have started the timer for idle connections.
   socket.setTimeout(0);
@@ -73,7 +70,15 @@ function bodyOf(request: IncomingMessage): Buffer[] {
   for (let piece = request.read(); piece !== null; piece = request.read()) pieces.push(piece);
   if (request.headers["transfer-encoding"] === undefined) return pieces;
   const chunks = pieces.flatMap((piece) => [`${piece.length.toString(16)}\r\n`, piece, "\r\n"]);
-  return [...chunks, "0\r\n\r\n"].map((part) => Buffer.from(part));
+  return [...chunks.map((part) => Buffer.from(part)), withFields("0", request.rawTrailers)];
+}
+
+/** A line and the headers or trailers that follow it, without the offer. */
+function withFields(line: string, raw: readonly string[]): Buffer {
+  const fields = raw.flatMap((name, i) =>
+    i % 2 === 0 && name.toLowerCase() !== "upgrade" ? [`${name}:${raw[i + 1]}\r\n`] : [],
+  );
+  return Buffer.from(`${line}\r\n${fields.join("")}\r\n`, "latin1");
 }
 
 /** Node.js is still parsing the request's body, so the request cannot be parsed again. It is its connection's last. */

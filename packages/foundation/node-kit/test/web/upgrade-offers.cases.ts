@@ -10,7 +10,7 @@ async function echoServer(t) {
   const server = createServer(async (asked, response) => {
     const body = await text(asked);
     bodies.push(body);
-    response.end(`<${body}>`);
+    response.end(`<${body}${asked.trailers.sum ?? ""}>`);
   });
   await once(
     server.on("upgrade", declineUpgrade).on("upgrade", declineUpgrade).listen(0, "127.0.0.1"),
@@ -54,10 +54,10 @@ test("short requests with a declined offer keep their connection, and leave no l
     counts.push(socket.eventNames().flatMap((name) => socket.listeners(name)).length),
   );
   const chunked = (chunks) =>
-    `POST / HTTP/1.1\r\nHost: a\r\n${offer}Transfer-Encoding: chunked\r\n\r\n${chunks}0\r\n\r\n`;
+    `POST / HTTP/1.1\r\nHost: a\r\n${offer}Transfer-Encoding: chunked\r\n\r\n${chunks}0\r\nSum: !\r\n\r\n`;
   const requests = [post(offer, ""), post(offer, "a"), chunked(""), chunked("1\r\nb\r\n2\r\ncd\r\n")];
   const responses = await send(requests.join("") + post(`${offer}Connection: close\r\n`, "e"));
-  t.deepEqual(responses.match(/<.*?>/g), ["<>", "<a>", "<>", "<bcd>", "<e>"]);
+  t.deepEqual(responses.match(/<.*?>/g), ["<>", "<a>", "<!>", "<bcd!>", "<e>"]);
   t.is(counts[4], counts[1]);
 });
 
