@@ -7,7 +7,7 @@ const placeholder =
 const reference = /^(?:\$\(.+\)|`[\w./-]+(?: .*)?`|\$\{.+\}|\$[A-Z_]+|%[A-Z_]+%|\$?\{\{.+\}\})(?:\s+#.*)?$/;
 const storeReference = /^(?:op:\/\/|arn:aws[\w-]*:|@Microsoft\.KeyVault\(|vault:[\w-]+\/|process\.env[.[])/;
 const objectText = /\[object [A-Z]\w+\]/;
-const path = /^(?:file:|(?:\.\.?|~)\/[\p{L}\d _./@-]*(?:\s#.*)?$|\/(?:run|etc|var|mnt|secrets?)\/)/u;
+const path = /^(?:file:|(?:\.\.?|~)\/[\p{L}\d _./@+()-]*(?:\s#.*)?$|\/(?:run|etc|var|mnt|secrets?)\/)/u;
 /** A random secret can have these forms too, so they count only with a telling word. */
 const likeReference = /^(?:\$(?:env:)?\w+|%\w+%|__\w+__)(?:\s+#.*)?$|[$#]\{[\w.]+\}/i;
 const likePath = /^(?:[A-Za-z]:)?[\w.-]*(?:[/\\][\w.-]+)+$/;

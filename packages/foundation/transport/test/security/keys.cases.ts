@@ -64,6 +64,7 @@ test("a short secret is refused, and the flaws of others are named", (t) => {
     ["replacement-walrus-change-meadow-93", /^none$/],
     ["coterie/31415926535897932384626433abcdef", /^none$/],
     ["./config/mesh-key.bin", /path/],
+    ["~/secrets/prod+eu (1).txt", /path/],
     ["`cat /srv/mesh.bin`", /command/],
     ["./iDV027jkw{bmAbE[p2J:+CqlA!{aM", /^none$/],
     ["`-<~d}R5Cv]dhk(LZosXzWOiuCJe[D*`", /^none$/],
