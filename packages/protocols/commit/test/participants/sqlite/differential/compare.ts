@@ -103,7 +103,10 @@ class Twins {
     const contents = () => tested.contents({ hasRowids: false, homes: ["main"], database: tested.other });
     const before = contents();
     tested.tickets += 500;
-    if (text.includes(":") || attempt(() => tested.other.prepare(text).run({}, ...values)).error)
+    if (
+      text.includes(":") ||
+      attempt(() => tested.other.prepare(text, { readBigInts: true }).run({}, ...values)).error
+    )
       return undefined;
     this.log(`after the vote: ${text} ${inspect(values)}`);
     const after = contents();

@@ -91,7 +91,7 @@ export class DatabaseFile {
   }
 
   brokenLinks() {
-    return this.other.prepare("PRAGMA main.foreign_key_check").all().length;
+    return this.other.prepare("PRAGMA main.foreign_key_check", { readBigInts: true }).all().length;
   }
 
   damage() {
