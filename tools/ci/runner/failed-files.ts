@@ -12,7 +12,7 @@ export interface FailedFile {
 /** A busy machine cannot fail such a file. */
 export const isSimulation = (file: string): boolean => /\.simulation\.(test|cases)\.ts$/.test(file);
 
-const result = /^\s*(?:✔|✘ \[\w+\]:) (.*)/;
+const result = /^\s*(?:✔|✘ \[[^\]]+\]:) (.*)/;
 /** After a timeout, further lines name the files. */
 const failure =
   /^\s*(?:✘ (?!Timed out while)|(?:Uncaught exception|Unhandled rejection|\d+ tests were pending) in |Failed to exit when)/;

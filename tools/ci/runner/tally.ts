@@ -3,7 +3,7 @@ import { stripVTControlCharacters } from "node:util";
 const linesMax = 50_000;
 export const cutMark = "(earlier lines are left out)";
 const failures =
-  /(?:^|\s)(\d+) (?:tests? (?:failed|remained pending after a timeout)|(?:uncaught exception|unhandled rejection)s?)$/;
+  /(?:^|\s)(\d+) (?:tests? (?:failed|remained pending after a timeout)|lifecycle functions? failed|(?:uncaught exception|unhandled rejection)s?)$/;
 const skip = /^\s*(?:- \[skip\]|Skipped:) (.*)$/;
 
 export const isPassOrSkip = (line: string): boolean => line.includes(" ✔ ") || skip.test(line);
