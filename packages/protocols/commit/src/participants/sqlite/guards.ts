@@ -44,13 +44,14 @@ function guardedTables(connection: Connection, used: readonly string[]): [name: 
     if (types.has(name)) return;
     const type = connection.value("SELECT type FROM pragma_table_list(?) WHERE schema = 'main'", name);
     types.set(name, type);
-    if (type !== "virtual" && type !== "shadow") return;
-    // A virtual table can have no triggers. But other triggers may write to it, and it may read a table that it names.
+    if (type === "table") return;
+    // A virtual table can have no triggers. But other triggers may write to it, and it may read a table or view that it names.
     const sources = `SELECT tbl_name FROM main.sqlite_schema WHERE (type = 'trigger' AND instr(lower(sql), ?))
       OR instr((SELECT lower(sql) FROM main.sqlite_schema WHERE lower(name) = ? AND rootpage = 0), lower(name))`;
     // A shadow table has its virtual table's name and a suffix. SQL doubles the quotes in a name.
     const [mention] = (type === "shadow" ? name.replace(/_[^_]*$/, "") : name).split(/["'`]/);
-    for (const [source] of connection.rows(sources, mention, name)) add(folded(source));
+    for (const [source] of connection.rows(sources, type === "view" ? null : mention, name))
+      add(folded(source));
   };
   for (const name of used) add(folded(name));
   return [...types].filter(

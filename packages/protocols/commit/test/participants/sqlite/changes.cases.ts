@@ -238,11 +238,14 @@ test("a vote counts a table's rows only if REPLACE can reach that table", async 
 
 test("a temporary trigger that could hide written rows is refused", async (t) => {
   const trigger = (kind: string, time: string) =>
-    `CREATE ${kind} TRIGGER skips ${time} INSERT ON x BEGIN SELECT RAISE(IGNORE); END`;
+    `CREATE ${kind} TRIGGER "skips on insert" ${time} INSERT ON x BEGIN SELECT RAISE(IGNORE); END`;
   const [tables, write] = ["CREATE TABLE x (n); CREATE TABLE y (n);", "INSERT INTO x VALUES (1)"];
   const hides = trigger("TEMP", "AFTER");
   t.regex((await refusalOf(t, tables + hides, write)) ?? "", /RAISE\(IGNORE\)/);
-  t.regex((await refusalOf(t, tables, hides, write, "DROP TRIGGER skips")) ?? "", /RAISE\(IGNORE\)/);
+  t.regex(
+    (await refusalOf(t, tables, hides, write, 'DROP TRIGGER "skips on insert"')) ?? "",
+    /RAISE\(IGNORE\)/,
+  );
   t.is(await refusalOf(t, tables + hides, "INSERT INTO y SELECT * FROM x"), undefined);
   for (const harmless of [
     trigger("", "AFTER"),

@@ -180,12 +180,15 @@ test("until the decision, other connections cannot write the tables that a trans
 test("a full-text index locks the tables and views that lead to it", async (t) => {
   const schema = `CREATE TABLE x (n); CREATE TABLE other (n); CREATE TABLE pages (word);
     CREATE VIRTUAL TABLE words USING fts5(word); CREATE VIRTUAL TABLE search USING fts5(word, content = pages);
+    CREATE TABLE authors (word); CREATE VIEW signed AS SELECT rowid AS rowid, word FROM authors;
+    CREATE VIRTUAL TABLE people USING fts5(word, content = signed);
     CREATE TRIGGER stamps AFTER INSERT ON other BEGIN UPDATE other SET n = 2; END;
     CREATE VIEW entry AS SELECT word FROM words;
     CREATE TRIGGER indexes INSTEAD OF INSERT ON entry BEGIN INSERT INTO words VALUES (NEW.word); END`;
   for (const [text, direct] of [
     ["INSERT INTO entry VALUES ('apple')", "INSERT INTO entry VALUES ('pear')"],
     ["INSERT INTO x SELECT count(*) FROM words('pear')", "INSERT INTO entry VALUES ('pear')"],
+    ["INSERT INTO x SELECT count(word) FROM people", "INSERT INTO authors VALUES ('ann')"],
     ["INSERT INTO x SELECT count(word) FROM search", "INSERT INTO pages VALUES ('pear')"],
   ]) {
     const { admin, connect, start } = sharedFile(t, schema);

@@ -41,7 +41,9 @@ function hasReplace(sql: string): boolean {
 /** Such a trigger may run before the watch's own, and skip them. SQLite runs stored triggers after all temporary ones. */
 function stopsWatch(sql: string): boolean {
   return /^create (temp|temporary|trigger (if not exists )?\W?temp)\b(?:(?! on ).)* after .* raise \( ignore /is.test(
-    tokensOf(sql).join(" "),
+    tokensOf(sql)
+      .map((token) => token.replaceAll(" ", "_"))
+      .join(" "),
   );
 }
 
