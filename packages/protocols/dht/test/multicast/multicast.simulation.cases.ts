@@ -349,3 +349,29 @@ test("a message that cannot be decoded does not hide the losses before it", asyn
   for (const number of [0, 3, 4]) await send(number);
   t.deepEqual(counts, [0, 1, 0]);
 });
+
+for (const [parentMs, childMs] of [
+  [100, 1_000.5],
+  [100, 1],
+])
+  test(`a child that refreshes every ${childMs} ms stays with a parent that does every ${parentMs} ms, until it stops`, async (t) => {
+    const world = new World<Node>({
+      seed: 1,
+      nodes: 2,
+      start: (host) =>
+        createMulticast(host, { members: ["n1"], refreshIntervalMs: host.id === "n1" ? parentMs : childMs }),
+    });
+    let heard = 0;
+    await world.call("n2", (node) => void node.join("news", () => heard++));
+    await world.runFor(100);
+    world.pause("n2");
+    for (let number = 0; number < 40; number++) {
+      if (number === 4) world.resume("n2");
+      world.on("n1", (node) => node.send("news", number));
+      await world.runFor(50);
+    }
+    t.is(heard, 40);
+    world.crash("n2");
+    await world.runFor(3_200);
+    t.is(world.node("n1")!.metrics().children, 0);
+  });

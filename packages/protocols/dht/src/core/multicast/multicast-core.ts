@@ -94,7 +94,9 @@ export class MulticastCore implements Core<MulticastMessage, never, Delivery> {
   receive(from: NodeId, { group, kind }: MulticastMessage, now: number): void {
     switch (kind?.$case) {
       case "join": {
-        const until = now + patience * this.#options.refreshIntervalMs;
+        // A very short interval of the child must not turn each hiccup into a loss.
+        const until =
+          now + patience * Math.max(kind.value.refreshIntervalMs, this.#options.refreshIntervalMs);
         const isNew = !this.#branches.has(group);
         if (isNew && this.#branches.size >= groupsMax) return;
         const branch = this.#branch(group);
@@ -179,6 +181,7 @@ export class MulticastCore implements Core<MulticastMessage, never, Delivery> {
   #updateParent(group: string, branch: Branch, isNewRing = false): void {
     const isNeeded = branch.isMember || branch.children.size > 0;
     const { self, delay } = this.#options;
+    const refreshIntervalMs = Math.min(Math.ceil(this.#options.refreshIntervalMs), Number.MAX_SAFE_INTEGER);
     const former = branch.parent;
     const best = isNeeded ? parentOf(placed(self), identifierOf(group), this.#ring, delay) : undefined;
     // A change of the parent can lose messages, so the noise of a measured delay must not cause one.
@@ -186,7 +189,8 @@ export class MulticastCore implements Core<MulticastMessage, never, Delivery> {
       branch.parent = best;
     if (former !== undefined && former !== branch.parent)
       this.#tell(former, group, { $case: "leave", value: {} });
-    if (branch.parent !== undefined) this.#tell(branch.parent, group, { $case: "join", value: {} });
+    if (branch.parent !== undefined)
+      this.#tell(branch.parent, group, { $case: "join", value: { refreshIntervalMs } });
     if (isNeeded) return;
     this.#branches.delete(group);
     if (branch.numbering.number > 0) this.#keepUnused(group, branch.numbering);
