@@ -54,7 +54,7 @@ test("mistakes: a callback's wrong result gets an error with its name", async (t
     ["holdsLease", (_, holds) => leaseMajority(holds)(view), [promised]],
     [
       "ages",
-      (_, ages) => keepOldest(ages)(view),
+      (_, ages) => keepOldest(1, ages)(view),
       [promised, (id) => ({ a: 1 })[id], () => Number.NaN, () => {}],
     ],
     ["nodeOf", (host, nodeOf) => createMembership(host).follow(new HashRing(), { nodeOf }), []],
@@ -92,7 +92,7 @@ test("mistakes: a callback's wrong result gets an error with its name", async (t
 
 test("mistakes: results of another type that work are accepted", async (t) => {
   t.is(leaseMajority(() => "token")(view), "survive");
-  t.is(keepOldest((id) => `2020-${id}`)(view), "survive");
+  t.is(keepOldest(1, (id) => `2020-${id}`)(view), "survive");
   await onHost((host) => createBroadcast(host, { neighbours: () => new Set(["n1"]), codec }).tell(1));
 });
 
@@ -102,7 +102,7 @@ test("mistakes: an unknown option is refused", async (t) => {
     (host) => createMembership(host).leave({ timeout: 1 }),
     (host) => createMembership(host).query("q", undefined, { timeout: 1 }),
     async (host) => (await createReplicatedMap(host, { peers: [], codec })).set("k", 1, { timeout: 1 }),
-    () => keepOldest(() => 1, { timeout: 1 }),
+    () => keepOldest(1, () => 1, { timeout: 1 }),
   ])
     await t.throwsAsync(onHost(use), { instanceOf: OptionError, message: /no option "timeout"/ });
 });

@@ -24,14 +24,30 @@ export function staticQuorum(quorum: number): SplitBrainResolver {
   return ({ reachable }) => (reachable.length >= quorum ? "survive" : "down");
 }
 
+function checkSize(call: string, size: number): void {
+  if (!Number.isSafeInteger(size) || size < 1)
+    throw new OptionError(
+      `size must be the number of members in the whole cluster, as in ${call}. A restarted node cannot count the members that it does not reach.`,
+    );
+}
+
+/** The number of members that the view lacks, because this node has forgotten them or has not met them since its start. */
+function unknownOf({ reachable, unreachable }: SplitView, size: number): number {
+  return Math.max(0, size - reachable.length - unreachable.length);
+}
+
 /**
- * The larger side survives. Of two equal sides, the one with the lowest node id survives. If the cluster splits in three and no
- * side has half of the members, all shut down.
+ * The side with more than half of the members survives. `size` is the number of members in the whole cluster. If the view has
+ * fewer, the others count as unreachable. A side with exactly half survives if it knows all members and has the lowest node id.
+ * Throws `OptionError`.
  */
-export function keepMajority(): SplitBrainResolver {
-  return ({ reachable, unreachable }) => {
-    const surplus = reachable.length - unreachable.length;
-    if (surplus !== 0) return surplus > 0 ? "survive" : "down";
+export function keepMajority(size: number): SplitBrainResolver {
+  checkSize("keepMajority(5)", size);
+  return (view) => {
+    const { reachable, unreachable } = view;
+    const unknown = unknownOf(view, size);
+    const surplus = reachable.length - unreachable.length - unknown;
+    if (surplus !== 0 || unknown > 0) return surplus > 0 ? "survive" : "down";
     const [first] = [...reachable, ...unreachable].sort();
     return reachable.some((id) => id === first) ? "survive" : "down";
   };
@@ -42,15 +58,23 @@ export function keepMajority(): SplitBrainResolver {
  * nodes. Ties go to the lowest id. With `downIfAlone`, the oldest member shuts down if it is alone, so that one isolated
  * machine does not take down the others. But if the cluster splits in three, both other sides then survive: pass `false` if
  * that can happen.
+ *
+ * `size` is the number of members in the whole cluster. If the view has fewer, the oldest member may be among the others, so
+ * the side shuts down. With `downIfAlone`, a side of several members survives if it lacks only one. Throws `OptionError`.
  */
 export function keepOldest(
+  size: number,
   ages: (id: NodeId) => number,
   options: { readonly downIfAlone?: boolean | undefined } = {},
 ): SplitBrainResolver {
+  checkSize("keepOldest(5, ages)", size);
   refuseUnknown("keepOldest", options, ["downIfAlone"], OptionError);
   const { downIfAlone = true } = options;
   refuseAsync("ages", ages, OptionError);
-  return ({ reachable, unreachable }) => {
+  return (view) => {
+    const { reachable, unreachable } = view;
+    if (unknownOf(view, size) > 0)
+      return downIfAlone && reachable.length > 1 && reachable.length === size - 1 ? "survive" : "down";
     const ageOf = (id: NodeId): number => {
       const age = syncResult("ages", ages(id), OptionError);
       // Without an order, each side would find another oldest member.
@@ -82,5 +106,6 @@ export function leaseMajority(holdsLease: (side: readonly NodeId[]) => boolean):
 
 /** How long a side should wait before it requests the lease. The majority does not wait. */
 export function leaseDelayMs(view: SplitView, minorityDelayMs: number): number {
-  return keepMajority()(view) === "survive" ? 0 : minorityDelayMs;
+  // The lease decides, so the known members are enough to choose a delay.
+  return keepMajority(1)(view) === "survive" ? 0 : minorityDelayMs;
 }
