@@ -162,7 +162,7 @@ test("a missing value and too few replies have different results", async (t) => 
   table.fail("n3", 0);
   await world.runFor(500);
   const error = await t.throwsAsync(table.ask("n1", (node) => node.get("nothing", { timeoutMs: 1_000 })));
-  t.like(error, { code: "DHT_TOO_FEW_HOLDERS", asked: ["n1"], answered: ["n1"], mayCommit: false });
+  t.like(error, { code: "DHT_TOO_FEW_HOLDERS", asked: ["n1"], answered: [], mayCommit: false });
   const lost = await t.throwsAsync(table.ask("n1", (node) => node.put("a", 1, { timeoutMs: 1_000 })));
   t.like(lost, { code: "DHT_TOO_FEW_HOLDERS", mayCommit: true });
 });

@@ -306,3 +306,29 @@ test("the last node serves its keys once all others have left, also if members o
   act("leave", ids(3), 500);
   t.is(read("n1"), "old");
 });
+
+test("neither half of four nodes goes on, until one of them accepts the loss", (t) => {
+  const { table, read } = cores(4);
+  for (const side of [ids(1, 2), ids(3, 4)]) for (const id of side) table.views.set(id, side);
+  table.run(2_000);
+  t.deepEqual([read("n1"), read("n3")], ["timeout", "timeout"]);
+  table.core("n1").acceptLoss(table.now);
+  table.run(2_000);
+  t.deepEqual([read("n1"), read("n3")], ["old", "timeout"]);
+});
+
+test("a partition that outlasts keepDeletedMs restores no key, and the tombstones end after it", (t) => {
+  const { table } = cores(7, { keepDeletedMs: 10_000 });
+  for (const side of [ids(1, 2, 3, 4), ids(5, 6, 7)]) for (const id of side) table.views.set(id, side);
+  table.run(2_000);
+  const calls = keys.filter((key) => table.get("n1", key, 40) === "old");
+  t.is(distinct(calls.map((key) => table.delete("n1", key))), "done");
+  table.run(15_000);
+  table.views.clear();
+  table.run(8_000);
+  t.is(distinct(calls.map((key) => table.get("n1", key))), "missing");
+  t.deepEqual(
+    calls.flatMap((key) => table.holders(key)),
+    [],
+  );
+});

@@ -36,7 +36,7 @@ export class Roster {
     return [...this.#left].slice(-leftMax);
   }
 
-  /** Whether the absent nodes are enough to have all copies of a key. */
+  /** Whether the absent nodes may have all copies of a key, or may go on by themselves. */
   get isInDoubt(): boolean {
     return !this.tolerates(0);
   }
@@ -53,9 +53,10 @@ export class Roster {
     return isOnly && this.#replica.state.members === 1 && this.absent.length === 0;
   }
 
-  /** Whether the absent nodes and this many silent ones are fewer than the copies of a key. */
+  /** Whether the absent nodes and this many silent ones are fewer than the copies of a key, and leave a strict majority. */
   tolerates(silent: number): boolean {
-    return this.absent.length + silent < Math.max(1, this.#replica.state.members);
+    const missing = this.absent.length + silent;
+    return missing === 0 || (missing < this.#replica.state.members && 2 * missing < this.nodes.length);
   }
 
   /** Whether this member may see no holder of a key, while a peer sees more of the table. */
