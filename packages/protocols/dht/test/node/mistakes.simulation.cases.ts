@@ -134,3 +134,15 @@ test("mistakes: a table with Infinity warns when it drops tombstones for room, a
     for (const text of warnings) t.regex(text, /"values" drops its oldest tombstones.*Raise bytesMax/);
   }
 });
+
+test("mistakes: a key with a lone surrogate is refused", async (t) => {
+  await onHost(async (host) => {
+    const table = await createDht(host, { members });
+    for (const call of ["put", "get", "delete", "owners"])
+      await t.throwsAsync(table[call]("Team🍀".slice(0, 5), {}), {
+        instanceOf: OptionError,
+        message: /surrogate/,
+      });
+    await table.put("Team🍀", 1);
+  });
+});
