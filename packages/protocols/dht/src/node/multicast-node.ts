@@ -1,4 +1,5 @@
 import {
+  BusyError,
   type Closable,
   type Driver,
   drive,
@@ -33,8 +34,8 @@ export interface Multicast<Message> extends AsyncDisposable {
    */
   join(group: string, listener: (message: Message, origin: Origin) => void): () => void;
   /**
-   * Sends to all members of a group. The sender need not be a member. If too many messages wait, it warns and drops the message.
-   * Throws like `join`, and `ValueTooLargeError`.
+   * Sends to all members of a group. The sender need not be a member. Throws `BusyError` while too many messages wait,
+   * `ValueTooLargeError`, and like `join`.
    */
   send(group: string, message: Message): void;
   /** Counters and gauges by name. */
@@ -51,6 +52,12 @@ export function createMulticast<Message = unknown>(
 }
 
 const groupLengthMax = 256;
+/** `HoldingChannel` drops messages once it holds this much for a peer. */
+const backlogBytesMax = 128 * 2 ** 20;
+/** The last part of that room, which the groups share. */
+const reserveBytes = 4 * 2 ** 20;
+/** The memory of a held message besides its group and payload. */
+const overheadBytes = 400;
 
 /** The objects of a message take about 272 bytes. */
 const bytesOf = ({ group, kind }: MulticastMessage): number =>
@@ -84,6 +91,10 @@ class MulticastNode<Message> implements Multicast<Message> {
   readonly #driver: Driver;
   readonly #channel: HoldingChannel<MulticastMessage>;
   readonly #listeners: Map<string, Set<(delivery: Delivery) => void>> = new Map();
+  /** What each group has sent since the backlog reached the reserve. */
+  readonly #reserved: Map<string, number> = new Map();
+  /** What was sent in this turn, and has not reached the channel yet. */
+  #turnBytes = 0;
   #undecodable = 0;
 
   constructor(host: Host, options: MulticastOptions<Message>) {
@@ -141,8 +152,26 @@ class MulticastNode<Message> implements Multicast<Message> {
     const { messageBytesMax } = this.#settings;
     if (payload.length > messageBytesMax)
       throw new ValueTooLargeError(payload.length, messageBytesMax, "messageBytesMax");
+    this.#admit(group, overheadBytes + group.length + payload.length);
     this.#core.send(group, payload, this.#host.clock.now());
     this.#driver.touch();
+  }
+
+  /** Throws `BusyError` before the channel would drop a message. The backlog of a stalled peer does not count. */
+  #admit(group: string, bytes: number): void {
+    const roomBytes = backlogBytesMax - this.#channel.heldBytes - this.#turnBytes;
+    if (roomBytes > reserveBytes) this.#reserved.clear();
+    else {
+      // A group may take half of the room, so that it cannot shut out the others.
+      const reserved = (this.#reserved.get(group) ?? 0) + bytes;
+      if (reserved > roomBytes / 2)
+        throw new BusyError(
+          `Too many multicast messages are waiting, so this one to "${group}" was not sent. Wait a moment and send it again.`,
+        );
+      this.#reserved.set(group, reserved);
+    }
+    if (this.#turnBytes === 0) void Promise.resolve().then(() => (this.#turnBytes = 0));
+    this.#turnBytes += bytes;
   }
 
   metrics(): Readonly<Record<string, number>> {

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import { BusyError, type NodeId } from "@coterie/host";
 import { divertWarnings } from "@coterie/node-kit";
 import { collectionSizes, jsonCodec, World, type WorldOptions } from "@coterie/simulation";
 import test from "ava";
@@ -375,3 +375,52 @@ for (const [parentMs, childMs] of [
     await world.runFor(3_200);
     t.is(world.node("n1")!.metrics().children, 0);
   });
+
+/** Sends frames of almost 1 MiB until one is refused, but at most `count`. Returns how many were accepted. */
+function sendFrames(node: Multicast<string>, count: number): number {
+  for (let sent = 0; sent < count; sent++)
+    try {
+      node.send("video", "".padEnd(2 ** 20 - 16));
+    } catch (error) {
+      if (error instanceof BusyError) return sent;
+      throw error;
+    }
+  return count;
+}
+
+/** The node n1 is the root of all groups. Its child n2 counts the messages of each. */
+async function fastLink() {
+  const world = new World<Multicast<string>>({
+    seed: 1,
+    nodes: 2,
+    network: { linkBytesMax: 2 ** 21, bytesPerMs: 50_000 },
+    start: (host) => createMulticast(host, { members: ["n1"] }),
+  });
+  const heard = { video: 0, alarms: 0 };
+  await world.call("n2", (node) => {
+    for (const group of ["video", "alarms"] as const) node.join(group, () => heard[group]++);
+  });
+  await world.runFor(100);
+  return { world, heard, send: (count: number) => world.call("n1", (node) => sendFrames(node, count)) };
+}
+
+test("send refuses what it cannot hold, but not another group's message, and goes on when there is room", async (t) => {
+  const { world, heard, send } = await fastLink();
+  const [first, second] = [await send(140), await send(20)];
+  t.true(first > 120 && first < 140 && second < 20, `${first} and ${second}`);
+  world.on("n1", (node) => node.send("alarms", "fire"));
+  await world.runFor(4_000);
+  t.is(await send(5), 5);
+  await world.runFor(500);
+  t.deepEqual(heard, { video: first + second + 5, alarms: 1 });
+  t.is(world.node("n1")!.metrics().dropped_total, 0);
+});
+
+test("the backlog of a child that has stopped does not make send throw", async (t) => {
+  const { world, send } = await fastLink();
+  world.pause("n2");
+  await send(140);
+  t.true((await send(20)) < 20);
+  await world.runFor(4_000);
+  t.is(await send(20), 20);
+});
