@@ -55,7 +55,10 @@ export interface MapVersion {
   readonly deleted: boolean;
 }
 
-/** A map that is copied to every node. Reads are local and may be stale; of two writes the later one wins. */
+/**
+ * A map that is copied to every node. Reads are local and may be stale; of two writes the later one wins. Each call throws
+ * `OptionError` for a key with a lone surrogate.
+ */
 export interface ReplicatedMap<Value> extends AsyncDisposable {
   /** Number of keys with a value at this node. */
   readonly size: number;
@@ -196,12 +199,14 @@ class MapNode<Value> implements ReplicatedMap<Value> {
   }
 
   get(key: string): Value | undefined {
-    const entry = this.#core.replica.get(storedKey(key));
+    checkUnicode(key);
+    const entry = this.#core.replica.get(key);
     return entry === undefined || entry.deleted ? undefined : this.#decode(entry);
   }
 
   has(key: string): boolean {
-    return this.#core.replica.get(storedKey(key))?.deleted === false;
+    checkUnicode(key);
+    return this.#core.replica.get(key)?.deleted === false;
   }
 
   *entries(): IterableIterator<[string, Value]> {
@@ -227,7 +232,8 @@ class MapNode<Value> implements ReplicatedMap<Value> {
   }
 
   version(key: string): MapVersion | undefined {
-    const entry = this.#core.replica.get(storedKey(key));
+    checkUnicode(key);
+    const entry = this.#core.replica.get(key);
     if (entry === undefined) return undefined;
     const { wallMs, logical, writer, deleted } = entry;
     return { wallMs, logical, writer, deleted };
@@ -241,13 +247,13 @@ class MapNode<Value> implements ReplicatedMap<Value> {
     const { keyLengthMax } = this.#settings;
     if (typeof key !== "string" || key === "" || key.length > keyLengthMax)
       throw new OptionError(`A key must be a string of 1 to ${keyLengthMax} characters.`);
+    checkUnicode(key);
     refuseUnknown(value === null ? "delete" : "set", wait, ["timeoutMs", "signal"], OptionError);
     wait.signal?.throwIfAborted();
     if (this.#closed) throw new StoppedError({ cause: this.#host.failed.reason });
     const { replica } = this.#core;
-    if (replica.full && replica.get(storedKey(key)) === undefined)
-      throw new MapFullError(this.#settings.entriesMax);
-    const ticket = this.#core.write(storedKey(key), value, this.#host.clock.now());
+    if (replica.full && replica.get(key) === undefined) throw new MapFullError(this.#settings.entriesMax);
+    const ticket = this.#core.write(key, value, this.#host.clock.now());
     this.#driver.touch();
     await this.#writes.wait(ticket, wait, wait.timeoutMs ?? 10_000, failures);
   }
@@ -404,7 +410,10 @@ function latestOf(found: readonly ReplicaRecord[]): Time {
   return latest;
 }
 
-/** Messages and files hold keys as UTF-8, which has no half of a surrogate pair. */
-function storedKey(key: string): string {
-  return typeof key === "string" ? key.toWellFormed() : key;
+/** Messages and files hold keys as UTF-8, where all lone surrogates become the same character. */
+function checkUnicode(key: string): void {
+  if (typeof key === "string" && !key.isWellFormed())
+    throw new OptionError(
+      `A key must be well-formed Unicode, but ${JSON.stringify(key)} has half of a surrogate pair. Cut strings between characters, or call toWellFormed().`,
+    );
 }

@@ -9,12 +9,20 @@ const worldOf = () =>
     start: (host, peers) => createReplicatedMap(host, { peers, codec: jsonCodec() }),
   });
 
-test("a key with half a surrogate pair is one key on all nodes", async (t) => {
+test("a key with half a surrogate pair is refused, and does not reach another key's value", async (t) => {
   const world = worldOf();
   const key = "ab😀".slice(0, 3);
-  await world.call("n1", (map) => map.set(key, 1));
+  await world.call("n1", async (map) => {
+    await map.set(key.toWellFormed(), 1);
+    await map.set("ab😀", 2);
+    for (const call of ["get", "has", "version"] as const)
+      t.throws(() => map[call](key), { code: "GOSSIP_OPTION" });
+    await t.throwsAsync(map.set(key, 3), { code: "GOSSIP_OPTION" });
+    await t.throwsAsync(map.delete(key), { code: "GOSSIP_OPTION" });
+  });
   await world.runFor(3_000);
-  for (const id of world.ids) t.deepEqual([world.node(id).get(key), world.node(id).size], [1, 1]);
+  for (const id of world.ids)
+    t.deepEqual([world.node(id).get(key.toWellFormed()), world.node(id).size], [1, 2]);
 });
 
 test("no node keeps spreading a value that was overwritten", async (t) => {
