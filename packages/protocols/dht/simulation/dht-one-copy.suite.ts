@@ -18,8 +18,8 @@ const keepDeletedMs = 8_000;
 const phases = 5;
 
 /**
- * A table with one copy loses a node twice, and gets it back: `npm run simulate -- dht-one-copy`. Each addition must be accepted
- * and readable. In the end, each key must have exactly the items that were not deleted.
+ * A table with one copy loses a node twice, and gets it back: `npm run simulate -- dht-one-copy`. Only keys of the lost node
+ * may be unavailable, and each addition must be readable. In the end, each key must have exactly the items that were not deleted.
  */
 export const suite: Suite<Dht<Items>, Call> = {
   name: "dht-one-copy",
@@ -47,14 +47,19 @@ export const suite: Suite<Dht<Items>, Call> = {
     const history: Operation<Call>[] = [];
     const expected = new Map<string, Items>(keys.map((key) => [key, []]));
     const reads = new Map<string, Found<Items>[]>(keys.map((key) => [key, []]));
+    const owners = new Map<string, NodeId>();
     let lost: NodeId | undefined;
 
     /** Returns whether the call was made. */
     async function perform(table: Dht<Items>, { op, key, pick }: Call, item: number): Promise<boolean> {
       const earlier = reads.get(key)!;
+      if (lost && owners.get(key) === lost) {
+        // A failed deletion may take effect later, but a put fails before it has written anything.
+        const error = await table.put(key, [item], { timeoutMs: 500 }).catch((thrown: unknown) => thrown);
+        if (error instanceof TooFewHoldersError && !error.mayCommit) return false;
+        throw new Error(`A put of ${key} was not refused, although its holder is lost.`);
+      }
       if (op === "delete") {
-        // A stand-in cannot delete the siblings that only the lost node has.
-        if (siblings && lost) return false;
         await table.delete(key);
         expected.set(key, []);
         reads.set(key, []);
@@ -72,7 +77,7 @@ export const suite: Suite<Dht<Items>, Call> = {
       const process = input.pick < 700 ? world.ids[0]! : world.ids.findLast((id) => id !== lost)!;
       const isDone = await world.call(process, (table) => perform(table, input, item));
       if (isDone) history.push({ process, input, invokedAt, completedAt: world.now, outcome: "ok" });
-      if (input.op === "add" && !reads.get(input.key)!.at(-1)!.values.flat().includes(item))
+      if (isDone && input.op === "add" && !reads.get(input.key)!.at(-1)!.values.flat().includes(item))
         violate("history", `${item} cannot be read from ${input.key}`);
     }
 
@@ -96,6 +101,9 @@ export const suite: Suite<Dht<Items>, Call> = {
         world.start(world.ids[0]!);
       }
       await world.runFor(5_000);
+      if (phase === 0)
+        for (const key of keys)
+          owners.set(key, (await world.call(world.ids[0]!, (table) => table.owners(key)))[0]!);
       if (!lost) await audit(stage);
       for (const call of calls.filter((_, i) => i % phases === phase)) await makeCall(stage, call);
       await (lost ? world.runFor(Number(settings.outageMs)) : audit(stage));

@@ -60,9 +60,9 @@ export class TooFewHoldersError extends TimeoutError {
 }
 
 /**
- * The nodes responsible for the key are out of space. One replica may still have stored the value.
+ * The nodes responsible for the key are out of space, or cannot merge its versions. One replica may still have stored the value.
  * - May have happened: yes
- * - What to do: Delete values, add nodes, or raise `bytesMax`. If a node reports a full disk, make room on it.
+ * - What to do: Delete values, add nodes, or raise `bytesMax`. If a node reports a full disk, make room on it. If the error names a key, delete it and write a smaller value.
  */
 export class TableFullError extends Error {
   readonly code = "DHT_FULL";
@@ -70,9 +70,12 @@ export class TableFullError extends Error {
   /** One of the nodes may have stored the value. */
   readonly mayCommit = true;
 
-  constructor() {
+  /** `unmergedKey` is a key that `leave()` could not hand over. */
+  constructor(unmergedKey?: string) {
     super(
-      "The holders of this key have no room. Delete values, add nodes, or raise bytesMax. Tombstones take room until keepDeletedMs has passed. If a warning names the key, its merged value exceeds valueBytesMax. If a node reports a full disk, make room on it.",
+      unmergedKey !== undefined
+        ? `leave() cannot hand over the key ${JSON.stringify(unmergedKey)}, because merge fails or the result exceeds valueBytesMax. Keep this node's folder. Read the key, delete it, write a smaller value, and call leave() again.`
+        : "The holders of this key have no room. Delete values, add nodes, or raise bytesMax. Tombstones take room until keepDeletedMs has passed. If a warning names the key, its merged value exceeds valueBytesMax. If a node reports a full disk, make room on it.",
     );
   }
 

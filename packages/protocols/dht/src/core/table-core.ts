@@ -40,8 +40,8 @@ export type TableEffect =
   | { readonly type: "full"; readonly call: QuorumCall }
   /** A write was not sent, because it would have waited too long for the links to its replicas. */
   | { readonly type: "overloaded"; readonly call: QuorumCall }
-  /** All owners have the entries that this node stores. */
-  | { readonly type: "settled" }
+  /** All owners have the entries that this node stores, except for those that they cannot merge. `unmerged` is one such key. */
+  | { readonly type: "settled"; readonly unmerged?: string | undefined }
   /** With `keepDeletedMs: Infinity`, this node lacks room for its tombstones, so the table drops the oldest. */
   | { readonly type: "discarding" }
   /** This node could not store values that it owns and lacks. */
@@ -67,13 +67,7 @@ export interface TableCore<Message> extends Core<Message, DhtRecord, TableEffect
   /** If this node is alone: since when it misses nodes that have not left, or its start. Undefined if it misses none. */
   readonly missesPeersSince: number | undefined;
   /** Starts a write, or a read if there is no content. */
-  call(
-    key: string,
-    content: Content | undefined,
-    now: number,
-    timeoutMs?: number,
-    isForWrite?: boolean,
-  ): QuorumCall;
+  call(key: string, content: Content | undefined, now: number, timeoutMs?: number): QuorumCall;
   /** The caller no longer waits for this call or lookup. */
   abandon(number: number): void;
   /** Returns the number that the `found` effect will have. */

@@ -65,8 +65,9 @@ export interface Dht<Value> extends AsyncDisposable {
   /** Like `owners`, but also returns the nodes that were asked on the way. */
   lookup(key: string, wait?: Wait): Promise<Route>;
   /**
-   * Hands over all values of this node before it is removed for good. Resolves once other nodes have them, or if it sees no
-   * other member. Until then the node must stay a member. Throws `TimeoutError`; keep the node's folder then.
+   * Hands over all values of this node before it is removed for good. Resolves once other nodes have them, or if it is the
+   * last node. Until then the node must stay a member. Throws `TimeoutError`, or `TableFullError` if a key's versions cannot be
+   * merged. Keep the node's folder then.
    */
   leave(wait?: Wait): Promise<void>;
   /** Counters and gauges by name. */

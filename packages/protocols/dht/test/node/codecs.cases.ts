@@ -103,7 +103,7 @@ test("identifiers, timestamps, contacts and names are accepted up to their limit
       ones,
       (one) => ["pointers", { member: true, ready: false, predecessor: one, successors: contacts(4) }],
     ],
-    [multicast, ["abc", "abcd", ""], (group) => ["join", {}, { group }]],
+    [multicast, ["abc", "abcd", ""], (group) => ["leave", {}, { group }]],
     [multicast, [2, 3], (length) => ["post", { ...post, payload: new Uint8Array(length) }]],
     [multicast, [2, 3], (length) => ["parcel", { ...post, payload: new Uint8Array(length) }]],
   ];

@@ -302,9 +302,10 @@ for (const [name, options] of Object.entries({
     const [a, b, keys] = [await start("a"), await start("b"), [..."stuvwxyz"]];
     const forAll = (call) => hosts.finish(Promise.all(keys.map(call)));
     const read = () => forAll(async (key) => (await a.get(key)).values.flat().join());
-    const split = (is) => {
+    const split = async (is) => {
       isSplit = is;
-      return hosts.clock.pass(3_000);
+      if (is) await hosts.finish(Promise.all([a.acceptLoss(), b.acceptLoss()]));
+      await hosts.clock.pass(3_000);
     };
     await split(false);
     await split(true);

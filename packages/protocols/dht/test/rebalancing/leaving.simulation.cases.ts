@@ -119,14 +119,20 @@ for (const geometry of ["ring", "kademlia"])
     t.deepEqual(await read(table, "n2"), [1]);
   });
 
-test("leave() warns if the other nodes have failed, but not if they have left", async (t) => {
+test("leave() throws if the other nodes have failed, and works once they are back or if they have left", async (t) => {
   for (const hasLeft of [true, false]) {
     const { table, world } = await filled({ nodes: 2 });
     if (hasLeft) await leave(world, ["n2"]);
     table.fail("n2", 0);
     await world.runFor(100);
+    if (!hasLeft) {
+      await t.throwsAsync(
+        table.ask("n1", (node) => node.leave()),
+        { name: "TimeoutError", message: /sees none/ },
+      );
+      table.join("n2", 0);
+    }
     t.true(await leave(world, ["n1"]));
-    t.is(world.warnings.length, hasLeft ? 0 : 1);
   }
 });
 
@@ -151,6 +157,9 @@ test("leave() does not wait for a node that has failed long ago", async (t) => {
   table.fail("n2");
   await world.runFor(20_000);
   const began = world.now;
-  t.true(await leave(world, ["n1"]));
-  t.deepEqual([world.now - began < 1_000, world.warnings.length], [true, 1]);
+  await t.throwsAsync(
+    table.ask("n1", (node) => node.leave()),
+    { name: "TimeoutError" },
+  );
+  t.true(world.now - began < 1_000);
 });

@@ -230,14 +230,18 @@ for (const [kind, options] of Object.entries({
   siblings: { siblings: true },
 }))
   test.serial(
-    `${kind}: with one copy, writes go on after a loss, and no lost key is called missing`,
+    `${kind}: with one copy, only plain writes go on after a loss, and no lost key is called missing`,
     async (t) => {
       let members = ids(1, 2, 3);
       const start = (host) => createDht(host, { members: () => members, copies: 1, ...options });
-      const { act, read, write } = await filled(start, 3);
+      const { world, act, read, write } = await filled(start, 3);
       members = ids(1, 2);
       await act("crash", ids(3), 1_000);
       t.is(await read("n1"), "error,old");
+      if (kind !== "plain") {
+        await t.throwsAsync(write("n1", "new"), { code: "DHT_TOO_FEW_HOLDERS", message: /acceptLoss/ });
+        await world.call("n1", (table) => table.acceptLoss());
+      }
       await write("n1", "new");
       t.is(await read("n2"), "new");
       members = ids(1, 2, 3);

@@ -161,7 +161,7 @@ test("Kademlia: the first node needs a majority as soon as it knows other nodes"
 });
 
 for (const kind of Object.keys(kinds))
-  test(`${kind}: a key that cannot be merged does not block leave(), and is reported once`, async (t) => {
+  test(`${kind}: a key that cannot be merged makes leave() throw until it is replaced, and is reported once`, async (t) => {
     const merge = (one, other) => [...new Set([...one, ...other])].sort();
     const { world } = tableOf(kind, {
       nodes: 3,
@@ -171,9 +171,13 @@ for (const kind of Object.keys(kinds))
     for (const id of ["n2", "n3"])
       world.on(id, (table) => void table.put("set", [id.repeat(30)]).catch(() => {}));
     await world.runFor(4_000);
-    await t.notThrowsAsync(world.call("n2", (table) => table.leave({ timeoutMs: 5_000 })));
+    const leave = () => world.call("n2", (table) => table.leave({ timeoutMs: 5_000 }));
+    await t.throwsAsync(leave(), { code: "DHT_FULL", message: /key "set"/ });
     t.is(world.node("n2").metrics().entries, 1);
     const named = world.warnings.filter((one) => JSON.stringify(one).includes("cannot merge"));
     t.true(named.length > 0 && named.length <= 3);
     t.regex(JSON.stringify(named[0]), /the key \\"set\\"/);
+    await world.call("n1", (table) => table.delete("set"));
+    await world.call("n1", (table) => table.put("set", ["small"]));
+    await t.notThrowsAsync(leave());
   });

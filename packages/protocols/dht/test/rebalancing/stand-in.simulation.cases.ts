@@ -11,10 +11,7 @@ const keys = Array.from({ length: 20 }, (_, i) => `k${i}`);
 /** Two nodes with one copy. Calls go through n1, and concern a key of n2. */
 async function cart() {
   let members = ["n1", "n2"];
-  const warnings = [];
-  const warn = (text) => warnings.push(text);
-  const start = (host) =>
-    createDht(Object.assign(host, { warn }), { members: () => members, copies: 1, siblings: true });
+  const start = (host) => createDht(host, { members: () => members, copies: 1, siblings: true });
   const world = new World({ seed: 1, nodes: 2, start });
   await world.runFor(2_000);
   const owners = await world.call("n1", (table) => Promise.all(keys.map((key) => table.owners(key))));
@@ -26,45 +23,24 @@ async function cart() {
     return world.runFor(2_000);
   };
   await call("put", "empty");
-  return { world, call, holder, warnings };
+  return { world, call, holder };
 }
 
-for (const event of ["nothing else", "a restart of the writer", "an accepted loss"])
-  test.serial(`writes during an outage keep an unseen sibling, after ${event}`, async (t) => {
+for (const event of ["nothing else", "a restart of the writer"])
+  test.serial(`writes after an accepted loss keep an unseen sibling, after ${event}`, async (t) => {
     const { world, call, holder } = await cart();
     const { seen } = await call("get");
     await call("put", "milk", { seen });
     if (event.includes("restart")) for (const what of ["crash", "start"]) world[what]("n1");
     await holder("crash");
-    if (event.includes("loss")) await world.call("n1", (table) => table.acceptLoss());
+    await world.call("n1", (table) => table.acceptLoss());
     for (const item of ["tea", "rice"]) await call("put", item, { seen });
     t.deepEqual((await call("get")).values, ["tea", "rice"]);
     await holder("start");
     t.deepEqual((await call("get")).values, ["milk", "tea", "rice"]);
   });
 
-test.serial("successive writes at a stand-in do not lengthen the context", async (t) => {
-  const { call, holder } = await cart();
-  await holder("crash");
-  const contexts = [""];
-  for (let i = 0; i < 4; i++) {
-    await call("put", i, { seen: contexts[i] });
-    contexts.push((await call("get")).seen);
-  }
-  t.is(contexts[4].length, contexts[1].length);
-});
-
-test.serial("a deletion at a stand-in still removes its writer's earlier value, and warns", async (t) => {
-  const { call, holder, warnings } = await cart();
-  await holder("crash");
-  await call("put", "tea");
-  for (let i = 0; i < 2; i++) await call("delete");
-  await holder("start");
-  t.deepEqual((await call("get")).values, []);
-  t.is(warnings.filter((text) => text.includes("only holder")).length, 1);
-});
-
-test("a writer id whose last use is forgotten is used again only if the stand-in has it", (t) => {
+test("a writer id whose last use is forgotten is used again only if the new holder has it", (t) => {
   const dots = new Dots("a", 1);
   const write = (key, seen = new Map(), there = new Map()) => {
     dots.begin(key);

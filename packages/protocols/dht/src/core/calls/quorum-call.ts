@@ -21,10 +21,6 @@ export class QuorumCall {
   entry: Entry | undefined;
   /** The latest new timestamp of this node's earlier writes of the key. This write must get a later one. */
   follows: Stamp | undefined;
-  /** Whether this read is part of a write. */
-  isForWrite = false;
-  /** Whether a node has replied that only stands in for the key's lost holder. */
-  isPartial = false;
   needed: number;
   /** The quorum of each node that has replied. */
   readonly quorums: Map<NodeId, number> = new Map();
@@ -106,7 +102,6 @@ export class QuorumCall {
 
   answered(node: NodeId, status: ReplicaStatus | undefined, said: Omit<Answer, "foundedAt">): void {
     this.#waiting.delete(node);
-    if (status?.partial) this.isPartial = true;
     this.#answers.set(node, { ...said, foundedAt: status?.foundedAt ?? 0 });
   }
 

@@ -212,8 +212,9 @@ export class KademliaCore implements TableCore<KademliaMessage> {
     const isSettled =
       this.#settledAt === state || (!this.#rebalancer.isBusy && this.#rebalancer.round(this.#leftWith));
     if (isSettled) {
-      this.#settledAt = state;
-      this.#effects.push({ type: "settled" });
+      const { unmerged } = this.#rebalancer;
+      this.#settledAt = unmerged === undefined ? state : "";
+      this.#effects.push({ type: "settled", unmerged });
     } else if (this.isLeaving) this.#pause(() => this.#rebalance());
   }
 
@@ -221,6 +222,7 @@ export class KademliaCore implements TableCore<KademliaMessage> {
     this.#router.now = now;
     this.#startedAt ??= now;
     this.#leftWith ??= this.replica.store.order;
+    this.#rebalancer.retryUnmerged();
     this.#router.retryMissed();
     this.#whenJoined(
       () => true,

@@ -51,6 +51,8 @@ export class KademliaRebalancer {
   #leftWith: number | undefined;
   #underWay = 0;
   #rounds = 0;
+  /** A key that an owner lacked in the last round, because it cannot merge it. */
+  unmerged: string | undefined;
 
   constructor(parts: KademliaRebalancerParts) {
     this.#parts = parts;
@@ -70,6 +72,7 @@ export class KademliaRebalancer {
     const lacking = new Map<NodeId, { readonly owner: Contact; readonly entries: Entry[] }>();
     const foreign: string[] = [];
     let isSettled = true;
+    this.unmerged = undefined;
     if (++this.#rounds % recallEvery === 0) this.#known.clear();
     // When this node starts to leave, other nodes become owners of its entries.
     if (this.#leftWith !== leftWith) this.review();
@@ -106,6 +109,7 @@ export class KademliaRebalancer {
         entries.entries.push(entry);
         lacking.set(owner.node, entries);
       }
+      if (missing.some(({ node }) => known.unmerged?.includes(node))) this.unmerged = entry.key;
       if (missing.length > 0)
         isSettled &&=
           leftWith !== undefined &&
@@ -124,6 +128,11 @@ export class KademliaRebalancer {
     for (const { owner, entries } of lacking.values())
       this.#give(owner, [...batches(entries, batchBytesMax)], new TransferWindow());
     return isSettled;
+  }
+
+  /** The caller may have replaced the keys that could not be merged, so the owners must refuse them again. */
+  retryUnmerged(): void {
+    for (const known of this.#known.values()) delete known.unmerged;
   }
 
   #knownOf(key: string, order: number): Known {

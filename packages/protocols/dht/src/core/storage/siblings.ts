@@ -82,7 +82,7 @@ interface Circumstances {
   readonly keepsUnseen?: boolean;
   /** One node is a quorum, so an earlier write may be on another node only. */
   readonly hasOneHolder?: boolean;
-  /** The read is known to lack the key's history. */
+  /** The read lacks the key's history, because its loss was accepted. */
   readonly isPartial?: boolean;
   /** The read has returned a value that the caller has not seen. */
   readonly hasConflict?: boolean;
@@ -162,7 +162,7 @@ export class Dots {
     return { writer, number: this.#last };
   }
 
-  /** Uses a fresh writer id, or one whose last use this node or the stand-in knows. These ids have no `#`, so other writes avoid them. */
+  /** Uses a fresh writer id, or one whose last use this node or the new holder knows. These ids have no `#`, so other writes avoid them. */
   #nextFromMemory(key: string, there: Seen, seen: Seen, wallMs: number): Dot {
     const prefix = `${this.#node}~${this.#start}.`;
     const free = [...seen].find(
