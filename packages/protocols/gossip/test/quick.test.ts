@@ -3,6 +3,7 @@ import "./codecs.cases.ts";
 import "./dissemination/flooding-core.cases.ts";
 import "./dissemination/broadcast.simulation.cases.ts";
 import "./map/keys.simulation.cases.ts";
+import "./map/peers.simulation.cases.ts";
 import "./dissemination/gossip-channel.simulation.cases.ts";
 import "./dissemination/slow-peers.simulation.cases.ts";
 import "./dissemination/overlay.cases.ts";

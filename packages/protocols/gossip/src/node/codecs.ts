@@ -12,7 +12,7 @@ import {
   type News as WireItem,
 } from "../gen/dissemination.ts";
 import { MapMessage as MapWire } from "../gen/map.ts";
-import type { Entry } from "../gen/replica.ts";
+import type { Entry, SyncState } from "../gen/replica.ts";
 
 // Wire codecs of rumors, flooding, broadcast trees and maps; membership uses its generated codec. Decoders throw
 // `MalformedMessageError` for messages that no node of this protocol sends. The transport counts and drops such messages.
@@ -130,9 +130,11 @@ export function mapCodec(limits: EntryLimits): Codec<MapMessage> {
           checkAll(kind.value.entries, limits);
           return { $case: "rumors", value: { rumors: kind.value.entries, known: kind.value.known } };
         case "request":
+          checkState(kind.value.syncState);
           checkAll(kind.value.give, limits);
           return kind;
         case "answer":
+          checkState(kind.value.syncState);
           checkAll(kind.value.entries, limits);
           for (const { versions } of kind.value.leaves) for (const version of versions) checkTime(version);
           return kind;
@@ -153,7 +155,16 @@ function checkAll(entries: Entry[], { keyLengthMax, valueBytesMax }: EntryLimits
       throw new MalformedMessageError(`a value of ${entry.value.length} bytes is too long`);
     // Copied, because a view would keep the whole received frame in memory.
     entry.value = Uint8Array.prototype.slice.call(entry.value);
+    // An age keeps growing here, and no node could decode it beyond the safe integers.
+    entry.ageMs = Math.min(entry.ageMs, wallMsMax);
   }
+}
+
+/** The horizon goes into the clock, and the id of the store into the journal. */
+function checkState(state: SyncState | undefined): void {
+  if (state === undefined) return;
+  checkTime({ wallMs: state.horizonWallMs, logical: state.horizonLogical });
+  if (state.store.length > writerMax) throw new MalformedMessageError("a store id is too long");
 }
 
 function checkTime({ wallMs, logical }: { readonly wallMs: number; readonly logical: number }): void {

@@ -1,0 +1,64 @@
+// A map whose peers send unusual entries.
+import { jsonCodec, World } from "@coterie/simulation";
+import test from "ava";
+import { MapMessage } from "../../src/gen/map.ts";
+import { Entry, SyncAnswer, SyncRequest, type SyncState } from "../../src/gen/replica.ts";
+import { createReplicatedMap } from "../../src/index.ts";
+
+const huge = Number.MAX_SAFE_INTEGER;
+const blank = <T>(type: { decode(bytes: Uint8Array): T }): T => type.decode(new Uint8Array(0));
+
+const oddities: Record<string, { entry?: Partial<Entry>; state?: Partial<SyncState> }> = {
+  "a horizon out of range": { state: { forgotten: 1, horizonWallMs: huge } },
+  "a horizon's counter out of range": { state: { forgotten: 1, horizonLogical: 2 ** 16 } },
+  "a long id of a store": { state: { store: "s".repeat(100_000) } },
+  "the highest revisions": { state: { revision: huge, forgotten: huge, heardRevision: huge, wallMs: huge } },
+  "the highest age": { entry: { deleted: true, ageMs: huge } },
+  "the highest counter": { entry: { logical: 0xffff } },
+  "the highest timestamp": { entry: { wallMs: 2 ** 48 - 1, logical: 0xffff } },
+  "the largest entry": {
+    entry: { key: "€".repeat(256), writer: "€".repeat(96), value: new Uint8Array(65_536) },
+  },
+  "a value beyond the limit": { entry: { value: new Uint8Array(200_000) } },
+};
+
+for (const [name, odd] of Object.entries(oddities))
+  test(`a map runs and restarts after a peer has sent ${name}`, async (t) => {
+    const world = new World({
+      seed: 1,
+      nodes: 3,
+      start: async (host, peers) => {
+        if (host.id !== "n3")
+          return createReplicatedMap(host, { peers, codec: jsonCodec(), treeDepth: 1, certificateMs: 2_000 });
+        const channel = host.transport.open("gossip:map", MapMessage, { droppable: true, lane: "bulk" });
+        channel.receive((from, { kind }) => {
+          if (kind?.$case !== "request") return;
+          const wallMs = Math.floor(host.clock.wall());
+          const entries = [
+            { ...blank(Entry), key: "odd", writer: "n3#1", wallMs: wallMs + 500, ...odd.entry },
+          ];
+          const syncState = { ...kind.value.syncState!, store: "n3", wallMs, ...odd.state };
+          const { session, step } = kind.value;
+          const answer = { ...blank(SyncAnswer), session, step, syncState, same: [0], entries };
+          const request = { ...blank(SyncRequest), syncState, push: true, give: entries };
+          channel.send(from, { kind: { $case: "answer", value: answer } });
+          channel.send(from, { kind: { $case: "request", value: request } });
+          channel.send(from, { kind: { $case: "rumors", value: { entries, known: [] } } });
+        });
+        return undefined as never;
+      },
+    });
+    await world.runFor(6_000);
+    t.deepEqual(world.failures, []);
+    world.crash("n3");
+    world.crash("n1");
+    world.start("n1");
+    await world.runFor(1_000);
+    await world.call("n1", (map) => map.set("k", 1));
+    await world.runFor(5_000);
+    t.deepEqual([world.failures, world.node("n2").get("k")], [[], 1]);
+    t.deepEqual(
+      world.warnings.filter((warning) => /damaged/.test(JSON.stringify(warning))),
+      [],
+    );
+  });
