@@ -1,6 +1,9 @@
-// Tables with `merge` or `siblings`, in which a replica misses a write or gets writes in another order.
+// Concurrent writes of one key, of which a replica misses some or gets them in another order.
+import { createHybridClock } from "@coterie/clocks";
 import { World } from "@coterie/simulation";
 import test from "ava";
+import { ClientCalls } from "../../src/core/calls/client-calls.ts";
+import { isNewer } from "../../src/core/storage/entry.ts";
 import { createDht } from "../../src/index.ts";
 
 const merge = (one, other) => [...new Set([...one, ...other])].sort();
@@ -175,4 +178,23 @@ test("siblings: values that are too large to be stored together are read and del
   route({});
   await remove("c");
   t.is((await settled()).length, 0);
+});
+
+test("overlapping writes that are all overtaken keep their order, and do not each visit all others", (t) => {
+  const [count, wall] = [1_000, () => 1_000];
+  const clock = createHybridClock({ wall });
+  const calls = new ClientCalls({ clock, wall, keepDeletedMs: hour, writer: "x#1", pauseMs: 1, tell() {} });
+  let visits = 0;
+  const begun = Array.from({ length: count }, (_, value) => {
+    const call = calls.begin("k", calls.entry("k", { value }), 1, 1, 0);
+    const { number } = call;
+    return Object.defineProperty(call, "number", { get: () => ++visits && number });
+  });
+  let latest = { wallMs: hour, logical: 0, writer: "y#1" };
+  for (const call of begun) {
+    call.answered("a", { foundedAt: 1 }, { newer: { wallMs: hour, logical: 0, writer: "y#1" } });
+    if (!calls.isRedated(call) || !isNewer(call.entry.stamp, latest)) return t.fail("out of order");
+    latest = call.entry.stamp;
+  }
+  t.true(visits < 50 * count, `${visits} visits`);
 });

@@ -3,8 +3,9 @@ import type { NodeId } from "@coterie/host";
 import { deleteOldest, Fifo } from "@coterie/node-kit";
 import type { Entry, Stamp } from "../../gen/dht.ts";
 import { identifierOf } from "../identifiers.ts";
-import { type Content, compareStamps, isNewer, laterOf, type Merge, stampOf } from "../storage/entry.ts";
+import { type Content, isNewer, laterOf, type Merge, stampOf } from "../storage/entry.ts";
 import type { TableCoreOptions, TableEffect } from "../table-core.ts";
+import { KeyWrites } from "./key-writes.ts";
 import { QuorumCall } from "./quorum-call.ts";
 import { type LinkRate, WriteBacklog } from "./write-backlog.ts";
 
@@ -16,17 +17,6 @@ export interface ClientCallsOptions
   readonly merge?: Merge | undefined;
   readonly mergeAnySize?: Merge | undefined;
   readonly linkRate?: LinkRate | undefined;
-}
-
-/** This node's overlapping writes of one key. Calls are numbered in the order in which they began. */
-interface KeyWrites {
-  readonly open: Set<QuorumCall>;
-  /** The latest timestamp that any of them has had. */
-  latest: Stamp;
-  /** The number of the last one that was acknowledged. */
-  acknowledged: number;
-  /** The last one that has failed. It may still have been stored. */
-  failed?: QuorumCall;
 }
 
 const rememberedMax = 8_192;
@@ -87,9 +77,8 @@ export class ClientCalls {
     call.deadline = now + timeoutMs;
     this.#calls.set(call.number, call);
     if (entry === undefined) return call;
-    const writes = this.#writes.get(key) ?? { open: new Set(), latest: stampOf(entry), acknowledged: 0 };
-    writes.open.add(call);
-    writes.latest = stampOf(entry);
+    const writes = this.#writes.get(key) ?? new KeyWrites(stampOf(entry));
+    writes.begin(call);
     this.#writes.set(key, writes);
     return call;
   }
@@ -128,27 +117,28 @@ export class ClientCalls {
     const { entry, key, number } = call;
     if (entry === undefined) return false;
     const writes = this.#writes.get(key)!;
-    const follows = laterOf(call.overtakenBy, call.follows);
+    const follows = laterOf(call.overtakenBy, writes.boundOf(number));
     // A later call that was acknowledged has superseded all that this one must supersede.
     const isSuperseded = !this.#options.merge && writes.acknowledged > number;
     if (follows === undefined || isSuperseded || isNewer(stampOf(entry), follows)) return false;
     // Only a deletion overtakes a value that is merged.
     if (this.#options.merge)
-      call.again(this.entry(key, { ...entry, after: entry.deleted ? entry.after : follows, follows }));
-    else call.again(this.#inOrder(call, follows, writes));
-    writes.latest = laterOf(writes.latest, stampOf(call.entry!))!;
+      writes.again(
+        call,
+        this.entry(key, { ...entry, after: entry.deleted ? entry.after : follows, follows }),
+      );
+    else writes.again(call, this.#inOrder(call, follows, writes));
     return true;
   }
 
   /** The entry that supersedes `follows`, but none of this node's later calls. */
-  #inOrder({ key, entry, number }: QuorumCall, follows: Stamp, { open, failed }: KeyWrites): Entry {
-    const later = [...open, ...(failed ? [failed] : [])].filter((other) => other.number > number);
+  #inOrder({ key, entry, number }: QuorumCall, follows: Stamp, writes: KeyWrites): Entry {
     // A later call's entry may hide an acknowledged one, and may never reach a quorum by itself.
-    const stored = later.find((other) => compareStamps(stampOf(other.entry!), follows) === 0);
+    const stored = writes.laterEntry(number, follows);
     // A deletion completes no value, because a full replica would refuse that.
-    if (stored && (stored.entry!.deleted || !entry!.deleted)) return stored.entry!;
+    if (stored && (stored.deleted || !entry!.deleted)) return stored;
     const redated = entryOf(key, entry!, this.#after(follows));
-    for (const other of later) other.follows = laterOf(other.follows, redated.stamp);
+    writes.raiseBound(number, stampOf(redated));
     return redated;
   }
 
@@ -176,10 +166,8 @@ export class ClientCalls {
     this.#calls.delete(number);
     if (call?.entry === undefined) return;
     const writes = this.#writes.get(call.key)!;
-    writes.open.delete(call);
-    if (isDone) writes.acknowledged = Math.max(writes.acknowledged, number);
-    else if (number > (writes.failed?.number ?? 0)) writes.failed = call;
-    if (writes.open.size > 0) return;
+    writes.end(call, isDone);
+    if (!writes.isOver) return;
     this.#writes.delete(call.key);
     this.#remembered.delete(call.key);
     if (writes.failed || writes.latest.wallMs >= Math.floor(this.#options.wall()))
