@@ -31,7 +31,6 @@ const dimensions: Dimensions = {
     outage: ["returns", "is removed"],
     clock: ["ahead", "ahead", "behind", undefined, undefined],
     limit: ["bytesMax", "valueBytesMax"],
-    setting: ["copies", "valueBytesMax", ...Array.from({ length: 8 })],
   },
 };
 
@@ -57,15 +56,10 @@ export const suite: Suite<Node, Call> = calmTableSuite<Node>(() => {
       return name === "TimeoutError" && deployment.use.starts && waitsForStarts ? "not-started" : undefined;
     },
     judgeEnding: (ending) => judgeEnding(ending, deployment),
-    excuse(warnings) {
-      const option = deployment.use.traits?.setting;
-      return option && warnings.some(({ text }) => text.includes(String(option))) ? "warned" : undefined;
-    },
     exceptions: {
       full: "A put was refused while writers had filled `bytesMax`.",
       "not-started": "A call timed out while listed members had not started yet.",
       "second-table": "New nodes that have met no other node begin a table of their own.",
-      warned: "The world has a setting that cannot work, and a warning names the option.",
     },
   };
 });

@@ -26,8 +26,6 @@ export const sourceOf = ({ traits }: Use): unknown => traits?.members ?? "gossip
 /** The nodes of one table with a member list, and what the operator has done to them. */
 export class Deployment {
   use: Use = { options: {} };
-  /** The options that an episode has changed on all nodes. */
-  readonly changed: { copies?: number; valueBytesMax?: number } = {};
   /** The zone that each node has announced at its last start. */
   readonly zones: Map<string, string> = new Map();
   /** Nodes stay listed until their `leave()` has resolved. */
@@ -52,7 +50,6 @@ export class Deployment {
       ...(traits?.limit === "valueBytesMax" && { valueBytesMax: 100_000 }),
       ...((merge ? { merge: union } : siblings ? { siblings } : {}) as Options),
       ...others,
-      ...this.changed,
     };
   }
 

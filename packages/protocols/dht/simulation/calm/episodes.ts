@@ -13,7 +13,6 @@ export function episodesOf(deployment: Deployment, { traits = {} }: Use): Episod
   const episodes = [
     traits.clock && correctClock,
     traits.limit === "valueBytesMax" && writeLargeValues,
-    (traits.setting === "copies" || traits.setting === "valueBytesMax") && lowerOption,
     traits.client && runClient,
     traits.outage && loseMember,
     traits.limit === "bytesMax" && fillTable,
@@ -126,13 +125,4 @@ async function writeLargeValues(scene: At): Promise<void> {
   const { world } = scene;
   for (const id of scene.members().slice(0, 3))
     world.on(id, ({ table }) => void table.put("large", [id.padEnd(95_000)]).catch(() => {}));
-}
-
-/** All nodes stop, and start with a lower `copies` or `valueBytesMax`. */
-async function lowerOption(scene: At, { changed }: Deployment): Promise<void> {
-  await callAll(scene, "put", ["beyond the limit"], 60_000);
-  await scene.wait(1_000);
-  await scene.stop(scene.members());
-  Object.assign(changed, scene.use.traits!.setting === "copies" ? { copies: 1 } : { valueBytesMax: 30_000 });
-  await scene.change("restart", scene.members());
 }

@@ -42,6 +42,24 @@ function checked<Message>(codec: Codec<Message>, check: (message: Message) => vo
   };
 }
 
+/** A codec that drops the messages of nodes that disagree on `merge`, because a replica without it would drop merged values. */
+export function withMergeFlag<Message extends { readonly merges?: boolean | undefined }>(
+  codec: Codec<Message>,
+  merges: boolean,
+  differs: () => void,
+): Codec<Message> {
+  return {
+    encode: (message, writer) => codec.encode(merges ? { ...message, merges } : message, writer),
+    decode(input, length) {
+      const message = codec.decode(input, length);
+      const agrees = (message.merges ?? false) === merges;
+      if (!agrees) differs();
+      demand(agrees, "the sender differs in the option merge");
+      return message;
+    },
+  };
+}
+
 export function dhtCodec(limits: WireLimits): Codec<DhtMessage> {
   return checked(DhtMessage, ({ kind }) => {
     switch (kind?.$case) {

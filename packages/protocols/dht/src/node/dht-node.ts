@@ -48,7 +48,7 @@ export async function createDht<Value = unknown>(
   const currentPlacement: DhtCoreOptions["currentPlacement"] = isRing(members)
     ? placementByNeighbours(about, () => members.neighbours)
     : placementByMembers(about, membersOf(members));
-  const { channel, journal, forCore, warnings } = await openTable(host, settings, {
+  const { channel, journal, forCore, warnings, check } = await openTable(host, settings, {
     channel: `dht:${settings.name}`,
     codec: dhtCodec,
     folder: settings.name,
@@ -56,9 +56,9 @@ export async function createDht<Value = unknown>(
   });
   const canBeReplaced = !Array.isArray(members);
   const core = new DhtCore({ ...settings, ...forCore, currentPlacement, retryIntervalMs, canBeReplaced });
+  await check(core.replica);
   ring?.departures.set(channel.name, (id) => core.hasLeft(id));
   failed = (error) => warnings.zoneFailed(error);
-  warnings.checkStored(core.replica, settings.copies);
   const node: TableNode<Value, DhtMessage> = new TableNode(host, {
     settings,
     journal,

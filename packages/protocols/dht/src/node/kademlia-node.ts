@@ -19,7 +19,7 @@ export async function createKademlia<Value = unknown>(
   requireHost("createKademlia", host);
   const table = kademliaTable as OptionTable<KademliaOptions<Value>>;
   const settings = tableSettings("createKademlia", options, table);
-  const { channel, journal, forCore, warnings } = await openTable(host, settings, {
+  const { channel, journal, forCore, check } = await openTable(host, settings, {
     channel: `kademlia:${settings.name}`,
     codec: (limits) => kademliaCodec({ ...limits, contacts: settings.contacts }),
     // A separate folder, because a host may have tables of both kinds with the same name.
@@ -29,7 +29,7 @@ export async function createKademlia<Value = unknown>(
   const { address } = host.transport;
   const seeds = settings.seeds.filter((seed) => seed !== address);
   const core = new KademliaCore({ ...settings, ...forCore, address, isFirst: seeds.length === 0 });
-  warnings.checkStored(core.replica, settings.copies);
+  await check(core.replica);
   const ownSeeds = new Set<string>();
   const parts = { settings, journal, found: forCore.found, core, channel, seeds, ownSeeds };
   const node = new TableNode<Value, KademliaMessage>(host, parts);

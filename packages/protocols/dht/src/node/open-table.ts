@@ -12,18 +12,20 @@ import {
 import { type Chosen, guarded, journalExtent, LateAnswers, syncResult } from "@coterie/node-kit";
 import { type CompactingJournal, diskRoomOf, openCompactingJournal } from "@coterie/storage";
 import type { Content, Merge } from "../core/storage/entry.ts";
+import type { Replica } from "../core/storage/replica.ts";
 import { contentOf, contextBytesMax, join, siblingsIn } from "../core/storage/siblings.ts";
 import type { TableCoreOptions } from "../core/table-core.ts";
 import { DhtRecord } from "../gen/dht.ts";
 import { type DhtOptions, laterWins } from "../options.ts";
-import type { WireLimits } from "./codecs.ts";
+import { type WireLimits, withMergeFlag } from "./codecs.ts";
 import { type TableMessage, withLocalExpiries } from "./local-expiries.ts";
 import { SettingWarnings } from "./setting-warnings.ts";
+import { checkSiblings, checkStored, suffixOf } from "./stored-settings.ts";
 
 /** The settings that all tables share. */
 export type TableSettings<Value> = Pick<
   Chosen<DhtOptions<Value>>,
-  "name" | "codec" | "timeoutMs" | "keyLengthMax" | "valueBytesMax" | "merge" | "siblings"
+  "name" | "codec" | "copies" | "timeoutMs" | "keyLengthMax" | "valueBytesMax" | "merge" | "siblings"
 >;
 
 /** Maximum size of a stored value. The context of siblings does not count against the caller's limit. */
@@ -65,14 +67,18 @@ export async function openTable<Value, Message extends TableMessage>(
   readonly journal: CompactingJournal<DhtRecord>;
   readonly forCore: ForCore;
   readonly warnings: SettingWarnings;
+  /** Closes the channel and the journal, and throws `OptionError`, if the settings do not fit the loaded replica. */
+  readonly check: (replica: Replica) => Promise<void>;
 }> {
   const limits = { keyLengthMax: settings.keyLengthMax, valueBytesMax: storedBytesMax(settings) };
   const warnings = new SettingWarnings(host, settings.name, limits);
-  // Tables with and without siblings have different formats, so they use separate channels and folders.
-  const kind = settings.siblings ? ".siblings" : "";
+  const kind = suffixOf(settings.siblings);
+  const merges = settings.merge !== laterWins;
   const wall = (): number => host.clock.wall();
   const codec = withLocalExpiries(
-    place.codec({ ...limits, exceeded: (entry) => warnings.checkEntry(entry) }),
+    withMergeFlag(place.codec({ ...limits, exceeded: (entry) => warnings.checkEntry(entry) }), merges, () =>
+      warnings.mergeDiffers(),
+    ),
     wall,
   );
   // Open the channel first: it rejects a second table with this name, which would write to the same journal.
@@ -81,25 +87,28 @@ export async function openTable<Value, Message extends TableMessage>(
     droppable: true,
   });
   const room = diskRoomOf(host);
-  const opened = openCompactingJournal(host.disk, {
-    folder: `dht/${place.folder}${kind}`,
-    identity: `dht/${place.folder}${kind}`,
-    codec: DhtRecord,
-    recordBytesMax: Math.max(
-      recordBytesMin,
-      3 * limits.keyLengthMax + limits.valueBytesMax + recordOverheadBytes,
-    ),
-    onFailure: (error) => host.fail(error),
-    writer: new FastWriter(),
-    extent: journalExtent(host),
-    room,
-    // The intact records are of no use, because they would claim ranges of which values are missing.
-    healing: { health: host.health, atOpen: place.hasCopies ? "discard" : "refuse" },
-  });
-  const { journal, found } = await opened.catch((error: unknown) => {
-    channel[Symbol.dispose]();
-    throw error;
-  });
+  const open = (): ReturnType<typeof openCompactingJournal<DhtRecord>> =>
+    openCompactingJournal(host.disk, {
+      folder: `dht/${place.folder}${kind}`,
+      identity: `dht/${place.folder}${kind}`,
+      codec: DhtRecord,
+      recordBytesMax: Math.max(
+        recordBytesMin,
+        3 * limits.keyLengthMax + limits.valueBytesMax + recordOverheadBytes,
+      ),
+      onFailure: (error) => host.fail(error),
+      writer: new FastWriter(),
+      extent: journalExtent(host),
+      room,
+      // The intact records are of no use, because they would claim ranges of which values are missing.
+      healing: { health: host.health, atOpen: place.hasCopies ? "discard" : "refuse" },
+    });
+  const { journal, found } = await checkSiblings(host, settings, `dht/${place.folder}`)
+    .then(open)
+    .catch((error: unknown) => {
+      channel[Symbol.dispose]();
+      throw error;
+    });
   const opening = nextOpening(host, channel.name);
   const forCore = {
     self: host.id,
@@ -116,7 +125,15 @@ export async function openTable<Value, Message extends TableMessage>(
     merge: mergeOf(settings, limits.valueBytesMax),
     mergeAnySize: mergeOf(settings, Number.POSITIVE_INFINITY),
   };
-  return { channel, journal, forCore, warnings };
+  const check = async (replica: Replica): Promise<void> => {
+    try {
+      checkStored(replica, { ...settings, ...limits, merges });
+    } catch (error) {
+      await Promise.resolve(journal[Symbol.asyncDispose]()).finally(() => channel[Symbol.dispose]());
+      throw error;
+    }
+  };
+  return { channel, journal, forCore, warnings, check };
 }
 
 /** Merges encoded values. Fails if the function throws or the result is too long. */

@@ -1,9 +1,8 @@
 import type { Host } from "@coterie/host";
-import type { Replica } from "../core/storage/replica.ts";
 import type { Entry } from "../gen/dht.ts";
 import type { WireLimits } from "./codecs.ts";
 
-/** Warns of settings that do not fit the data or the members. These come from other nodes too, so they must not stop this one. */
+/** Warns of settings that do not fit the members or their messages. These come from other nodes, so they must not stop this one. */
 export class SettingWarnings {
   readonly #host: Host;
   readonly #name: string;
@@ -16,7 +15,7 @@ export class SettingWarnings {
     this.#limits = limits;
   }
 
-  /** Call with each stored or received entry. */
+  /** Call with a received entry that is refused. */
   checkEntry({ key, value }: Entry): void {
     const { keyLengthMax, valueBytesMax } = this.#limits;
     const advice =
@@ -30,14 +29,11 @@ export class SettingWarnings {
       );
   }
 
-  /** Call at the start, with what the folder holds. */
-  checkStored({ state, store }: Replica, copies: number): void {
-    for (const { entry } of store.values()) this.checkEntry(entry);
-    if (state.members > copies)
-      this.#warn(
-        "copies",
-        `is ${copies}, but this folder had ${state.members}. Calls still need a majority of ${state.members}, so keys can become unreadable. Restore the option. For fewer copies, write the values to a table with another name.`,
-      );
+  mergeDiffers(): void {
+    this.#warn(
+      "merge",
+      "is set on some nodes and not on others. These nodes ignore each other. Use the same options on all nodes, and empty the folders of those that were wrong.",
+    );
   }
 
   zoneFailed(error: unknown): void {

@@ -1,4 +1,4 @@
-// A table follows changed zones, and warns of settings that cannot work.
+// A table follows changed zones, and refuses or warns of settings that cannot work.
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { createDht, createKademlia, createMulticast } from "../../src/index.ts";
@@ -61,15 +61,52 @@ async function restarted(create, changed, { isEmptied = false } = {}) {
 const warned = async (...about) =>
   (await restarted(...about)).warnings.flatMap(({ text }) => /^The option (\w+)/.exec(text)?.[1] ?? []);
 
-for (const [name, create] of Object.entries(tables))
-  test(`${name} warns once of each limit that is below what its folder holds`, async (t) => {
-    t.deepEqual(await warned(create, { copies: 4, valueBytesMax: 2_000, keyLengthMax: 10 }), []);
-    t.deepEqual(await warned(create, { copies: 1, valueBytesMax: 100, keyLengthMax: 5 }), [
-      "keyLengthMax",
-      "valueBytesMax",
-      "copies",
-    ]);
+const merge = (one, other) => [one, other].sort()[0];
+
+for (const [name, create] of Object.entries(tables)) {
+  test(`${name} refuses options that do not fit its folder, and opens it with the former ones`, async (t) => {
+    const world = new World({
+      seed: 1,
+      nodes: 3,
+      start: async (host, members) => ({ host, table: await create(host, members, {}) }),
+    });
+    await world.runFor(5_000);
+    await world.call("n1", ({ table }) => table.put("a long key", "x".repeat(1_000)));
+    await world.runFor(5_000);
+    await world.call("n3", async ({ host, table }) => {
+      await table[Symbol.asyncDispose]();
+      for (const [option, value] of Object.entries({
+        copies: 1,
+        valueBytesMax: 100,
+        keyLengthMax: 5,
+        merge,
+        siblings: true,
+      }))
+        await t.throwsAsync(create(host, world.ids, { [option]: value }), {
+          name: "OptionError",
+          message: new RegExp(`^The option ${option} .*Restore`),
+        });
+      t.is((await create(host, world.ids, {})).metrics().entries, 1);
+    });
   });
+
+  test(`${name} takes more copies and higher limits on one node`, async (t) => {
+    const world = await restarted(create, { copies: 4, valueBytesMax: 2 ** 21, keyLengthMax: 1_000 });
+    t.deepEqual([world.failures, world.warnings], [[], []]);
+    t.is((await world.call("n3", (table) => table.get("a long key"))).value.length, 1_000);
+  });
+
+  test(`${name} does not count a new node that differs in merge`, async (t) => {
+    const world = await restarted(create, { merge }, { isEmptied: true });
+    await t.throwsAsync(
+      world.call("n3", (table) => table.put("k", 1, { timeoutMs: 1_000 })),
+      { code: "DHT_TOO_FEW_HOLDERS" },
+    );
+    t.deepEqual((await world.call("n1", (table) => table.put("k", 2))).holders.toSorted(), ["n1", "n2"]);
+    t.regex(world.warnings[0].text, /^The option merge/);
+    t.deepEqual(world.failures, []);
+  });
+}
 
 test("a new node warns if its limit is below what other nodes hold", async (t) => {
   t.deepEqual(await warned(tables.createDht, { valueBytesMax: 100 }, { isEmptied: true }), ["valueBytesMax"]);

@@ -131,6 +131,7 @@ test("leave() throws if the other nodes have failed, and works once they are bac
         { name: "TimeoutError", message: /sees none/ },
       );
       table.join("n2", 0);
+      await world.runFor(100);
     }
     t.true(await leave(world, ["n1"]));
   }
