@@ -1,5 +1,6 @@
 import { type Codec, isNodeId } from "@coterie/host";
 import { identifierBits, identifierOf } from "../core/identifiers.ts";
+import { siblingsIn } from "../core/storage/siblings.ts";
 import {
   ChordMessage,
   type Contact,
@@ -17,6 +18,8 @@ import {
 export interface WireLimits {
   readonly keyLengthMax: number;
   readonly valueBytesMax: number;
+  /** Whether values are encoded siblings. */
+  readonly siblings?: boolean;
   /** Called before a message is dropped because an entry exceeds these limits. */
   readonly exceeded?: (entry: Entry) => void;
 }
@@ -140,12 +143,14 @@ function checkContact(contact: Contact): void {
   contact.id = identifierOf(contact.node);
 }
 
-function checkEntry(entry: Entry, { keyLengthMax, valueBytesMax, exceeded }: WireLimits): void {
+function checkEntry(entry: Entry, { keyLengthMax, valueBytesMax, siblings, exceeded }: WireLimits): void {
   checkStamp(entry.stamp);
   if (entry.after) checkStamp(entry.after);
   if (entry.key.length > keyLengthMax || entry.value.length > valueBytesMax) exceeded?.(entry);
   demand(entry.key !== "" && entry.key.length <= keyLengthMax, "a key is empty or too long");
   demand(entry.value.length <= valueBytesMax, `a value has ${entry.value.length} bytes`);
+  // The core decodes siblings to merge them, and an error there would stop the node.
+  if (siblings) siblingsIn(entry);
   // Copied, because a view would keep the whole received frame in memory.
   entry.value = new Uint8Array(entry.value);
 }

@@ -76,8 +76,14 @@ export async function openTable<Value, Message extends TableMessage>(
   const merges = settings.merge !== laterWins;
   const wall = (): number => host.clock.wall();
   const codec = withLocalExpiries(
-    withMergeFlag(place.codec({ ...limits, exceeded: (entry) => warnings.checkEntry(entry) }), merges, () =>
-      warnings.mergeDiffers(),
+    withMergeFlag(
+      place.codec({
+        ...limits,
+        siblings: settings.siblings,
+        exceeded: (entry) => warnings.checkEntry(entry),
+      }),
+      merges,
+      () => warnings.mergeDiffers(),
     ),
     wall,
   );

@@ -1,6 +1,7 @@
 // A table follows changed zones, and refuses or warns of settings that cannot work.
 import { World } from "@coterie/simulation";
 import test from "ava";
+import { DhtMessage } from "../../src/gen/dht.ts";
 import { createDht, createKademlia, createMulticast } from "../../src/index.ts";
 
 test("the owners follow zones that change while the members stay, and stay if zoneOf throws", async (t) => {
@@ -110,6 +111,31 @@ for (const [name, create] of Object.entries(tables)) {
 
 test("a new node warns if its limit is below what other nodes hold", async (t) => {
   t.deepEqual(await warned(tables.createDht, { valueBytesMax: 100 }, { isEmptied: true }), ["valueBytesMax"]);
+});
+
+test("a received entry whose siblings cannot be decoded stops no node", async (t) => {
+  const start = (host) =>
+    host.id === "n1"
+      ? createDht(host, { members: ["n1"], siblings: true })
+      : host.transport.open("dht:values.siblings", DhtMessage, { lane: "bulk" });
+  const world = new World({ seed: 1, nodes: 2, start });
+  await world.runFor(1_000);
+  await world.call("n1", (table) => table.put("k", 1));
+  const stamp = { wallMs: 1, logical: 0, writer: "n2" };
+  const entries = [{ key: "k", stamp, value: Uint8Array.of(10, 200), deleted: false }];
+  world.on("n2", (channel) =>
+    channel.send("n1", { number: 1, kind: { $case: "write", value: { entries } } }),
+  );
+  await world.runFor(1_000);
+  t.deepEqual(world.failures, []);
+  t.is((await world.call("n1", (table) => table.get("k"))).value, 1);
+});
+
+test("a raised limit on some nodes stops none of the others", async (t) => {
+  const world = await restarted(tables.createDht, { keyLengthMax: 1_000 });
+  await t.throwsAsync(world.call("n3", (table) => table.put("k".repeat(600), 1, { timeoutMs: 500 })));
+  t.deepEqual(world.failures, []);
+  t.regex(world.warnings[0].text, /^The option keyLengthMax/);
 });
 
 test("a table starts with 2,500 members", async (t) => {
