@@ -41,7 +41,7 @@ test("an item keeps its id, content and hops up to the limits, in each protocol"
 });
 
 test("entries are checked in every message of a map", (t) => {
-  const codec = mapCodec({ keyLengthMax: 3, valueBytesMax: 2 });
+  const codec = mapCodec;
   const entry = { key: "abc", wallMs: 2 ** 48 - 1, logical: 0xffff, writer: "w".repeat(96), deleted: false };
   Object.assign(entry, { value: Uint8Array.of(1, 2), ageMs: 5 });
   const request = { session: 1, step: 0, push: true, pull: true, compare: [], want: [], done: 0, doneTo: 0 };
@@ -52,12 +52,7 @@ test("entries are checked in every message of a map", (t) => {
     (one) => ({ $case: "answer", value: { ...answer, entries: [entry, one] } }),
   ];
   const times = [{ wallMs: 2 ** 48 }, { logical: 2 ** 16 }];
-  const others = [
-    { key: "" },
-    { key: "abcd" },
-    { writer: "w".repeat(97) },
-    { value: Uint8Array.of(1, 2, 3) },
-  ];
+  const others = [{ key: "" }, { writer: "w".repeat(97) }];
   for (const around of messages) {
     t.like(JSON.parse(carried(codec, around(entry))), JSON.parse(textOf(around(entry))));
     for (const change of [...times, ...others, { deleted: true }])

@@ -106,53 +106,45 @@ export function treeCodec<Message>(
 
 // --- The map -------------------------------------------------------------------------------------------------------------
 
-export interface EntryLimits {
-  readonly keyLengthMax: number;
-  readonly valueBytesMax: number;
-}
-
 const wallMsMax = 2 ** 48 - 1;
 const logicalMax = 0xffff;
 /** Room for a node id of 64 characters and its epoch. */
 const writerMax = 96;
 
-export function mapCodec(limits: EntryLimits): Codec<MapMessage> {
-  return {
-    encode(message, writer) {
-      if (message.$case !== "rumors") return MapWire.encode({ kind: message }, writer);
-      const value = { entries: [...message.value.rumors], known: [...message.value.known] };
-      return MapWire.encode({ kind: { $case: "rumors", value } }, writer);
-    },
-    decode(input, length) {
-      const { kind } = MapWire.decode(input, length);
-      switch (kind?.$case) {
-        case "rumors":
-          checkAll(kind.value.entries, limits);
-          return { $case: "rumors", value: { rumors: kind.value.entries, known: kind.value.known } };
-        case "request":
-          checkState(kind.value.syncState);
-          checkAll(kind.value.give, limits);
-          return kind;
-        case "answer":
-          checkState(kind.value.syncState);
-          checkAll(kind.value.entries, limits);
-          for (const { versions } of kind.value.leaves) for (const version of versions) checkTime(version);
-          return kind;
-        default:
-          throw new MalformedMessageError("the message is empty");
-      }
-    },
-  };
-}
+/** The replica checks the sizes of keys and values, so that one large entry does not take its message along. */
+export const mapCodec: Codec<MapMessage> = {
+  encode(message, writer) {
+    if (message.$case !== "rumors") return MapWire.encode({ kind: message }, writer);
+    const value = { entries: [...message.value.rumors], known: [...message.value.known] };
+    return MapWire.encode({ kind: { $case: "rumors", value } }, writer);
+  },
+  decode(input, length) {
+    const { kind } = MapWire.decode(input, length);
+    switch (kind?.$case) {
+      case "rumors":
+        checkAll(kind.value.entries);
+        return { $case: "rumors", value: { rumors: kind.value.entries, known: kind.value.known } };
+      case "request":
+        checkState(kind.value.syncState);
+        checkAll(kind.value.give);
+        return kind;
+      case "answer":
+        checkState(kind.value.syncState);
+        checkAll(kind.value.entries);
+        for (const { versions } of kind.value.leaves) for (const version of versions) checkTime(version);
+        return kind;
+      default:
+        throw new MalformedMessageError("the message is empty");
+    }
+  },
+};
 
-function checkAll(entries: Entry[], { keyLengthMax, valueBytesMax }: EntryLimits): void {
+function checkAll(entries: Entry[]): void {
   for (const entry of entries) {
     checkTime(entry);
-    if (entry.key === "" || entry.key.length > keyLengthMax)
-      throw new MalformedMessageError("a key is empty or too long");
+    if (entry.key === "") throw new MalformedMessageError("a key is empty");
     if (entry.writer.length > writerMax) throw new MalformedMessageError("a writer id is too long");
-    if (entry.value.length > valueBytesMax || (entry.deleted && entry.value.length > 0))
-      throw new MalformedMessageError(`a value of ${entry.value.length} bytes is too long`);
+    if (entry.deleted && entry.value.length > 0) throw new MalformedMessageError("a tombstone has a value");
     // Copied, because a view would keep the whole received frame in memory.
     entry.value = Uint8Array.prototype.slice.call(entry.value);
     // An age keeps growing here, and no node could decode it beyond the safe integers.

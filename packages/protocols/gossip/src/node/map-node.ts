@@ -18,7 +18,7 @@ import { closable, emitWarning, journalExtent, refuseUnknown, requireHost } from
 import { type CompactingJournal, openCompactingJournal } from "@coterie/storage";
 import { linksOf } from "../core/links.ts";
 import { compareTimes, type Time } from "../core/map/entry.ts";
-import { MapCore, type MapMessage, type MapOwn } from "../core/map/map-core.ts";
+import { MapCore, type MapMessage, type MapOwn, type Mismatch } from "../core/map/map-core.ts";
 import {
   MapFullError,
   MessageTooLargeError,
@@ -104,9 +104,8 @@ export async function createReplicatedMap<Value>(
     peers: checkedPeers("peers", chosen.peers),
     codec: checkedCodec(chosen.codec),
   };
-  const wire = mapCodec({ keyLengthMax: settings.keyLengthMax, valueBytesMax: settings.valueBytesMax });
   // Open the channel first: it rejects a second map with this name, which would take over the journal of the first.
-  const channel = host.transport.open(`gossip:${settings.name}`, wire, { droppable: true, lane: "bulk" });
+  const channel = host.transport.open(`gossip:${settings.name}`, mapCodec, { droppable: true, lane: "bulk" });
   let journal: CompactingJournal<ReplicaRecord> | undefined;
   try {
     const opened = settings.durable ? await openJournal(host, settings) : undefined;
@@ -291,6 +290,8 @@ class MapNode<Value> implements ReplicatedMap<Value> {
         return this.#host.warn(
           `Map "${this.#settings.name}": discarded ${effect.count} old ${effect.count === 1 ? "value" : "values"} that ${effect.peer} does not have. Such values count as deleted, because they are dated before a deletion whose tombstone has expired. The nodes were apart for longer than tombstones are kept, or a clock was wrong and this node wrote before it had synced. Write them again if you need them, and let certificateMs and dormantMs cover the longest outage. On a new node, check the clock, and wait for the first sync before you write.`,
         );
+      case "mismatch":
+        return this.#warnOfMismatch(effect);
       case "clocks":
         return this.#warn(
           `The clocks of ${this.#host.id} and ${effect.peer} differ by ${spanOf(effect.aheadMs)}: ${effect.aheadMs > 0 ? this.#host.id : effect.peer} is ahead. Correct the clocks. Until then, the other node does not accept writes of the node that is ahead.`,
@@ -300,6 +301,16 @@ class MapNode<Value> implements ReplicatedMap<Value> {
           `The map holds writes dated ${spanOf(effect.aheadMs)} ahead of this machine's clock, because a node's clock was wrong. New writes get later timestamps than those. A new node must wait for its first sync before it writes.`,
         );
     }
+  }
+
+  #warnOfMismatch({ peer, option, found }: Mismatch): void {
+    const { id } = this.#host;
+    const own = `Map "${this.#settings.name}" on ${id} has a ${option} of ${this.#settings[option]}`;
+    this.#host.warn(
+      option === "treeDepth"
+        ? `${own}, but ${peer} has ${found}. They refuse to sync, so they can miss each other's writes. Restart one of them with the other's treeDepth.`
+        : `${own}, and refuses an entry of ${peer} that needs ${found}. It lacks such writes until you restart it with the same ${option} as ${peer}.`,
+    );
   }
 
   #warn(text: string): void {

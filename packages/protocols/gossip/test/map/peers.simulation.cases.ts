@@ -1,4 +1,4 @@
-// A map whose peers send unusual entries.
+// A map whose peers send unusual entries, or have other options.
 import { jsonCodec, World } from "@coterie/simulation";
 import test from "ava";
 import { MapMessage } from "../../src/gen/map.ts";
@@ -61,4 +61,56 @@ for (const [name, odd] of Object.entries(oddities))
       world.warnings.filter((warning) => /damaged/.test(JSON.stringify(warning))),
       [],
     );
+  });
+
+/** Two nodes. `reopen` restarts one with other options. */
+async function pair(first: object, second: object) {
+  const options: Record<string, object> = { n1: first, n2: second };
+  const world = new World({
+    seed: 1,
+    nodes: 2,
+    start: (host, peers) => createReplicatedMap(host, { peers, codec: jsonCodec(), ...options[host.id] }),
+  });
+  await world.runFor(3_000);
+  async function reopen(id: string, changed: object): Promise<void> {
+    options[id] = changed;
+    world.crash(id);
+    world.start(id);
+    await world.runFor(10_000);
+  }
+  const warned = (text: string) => world.warnings.filter((one) => JSON.stringify(one).includes(text)).length;
+  return { world, reopen, warned };
+}
+
+const briefTombstones = { certificateMs: 2_000, dormantMs: 0 };
+
+test("maps that differ in treeDepth refuse to sync and say so, until it is corrected", async (t) => {
+  const { world, reopen, warned } = await pair({ treeDepth: 1 }, { treeDepth: 2 });
+  world.crash("n2");
+  for (let i = 0; i < 50; i++) await world.call("n1", (map) => map.set(`k${i}`, i));
+  await reopen("n1", { treeDepth: 1 });
+  world.start("n2");
+  await world.runFor(10_000);
+  t.deepEqual([warned("treeDepth of 1, but n2 has 2"), warned("treeDepth of 2, but n1 has 1")], [1, 1]);
+  for (const id of world.ids) t.is(world.node(id).metrics().syncs_completed_total, 0);
+  await reopen("n2", { treeDepth: 1 });
+  for (const id of world.ids) t.is(world.node(id).size, 50);
+});
+
+for (const [option, key, value] of [
+  ["valueBytesMax", "large", "x".repeat(100_000)],
+  ["keyLengthMax", "k".repeat(300), 1],
+] as const)
+  test(`${option} can be raised one node at a time, and only the entries beyond it wait`, async (t) => {
+    const raised = { ...briefTombstones, [option]: 200_000, messageBytesMax: 2 ** 20 };
+    const { world, reopen, warned } = await pair(raised, briefTombstones);
+    t.deepEqual(world.warnings, []);
+    await world.call("n1", (map) =>
+      Promise.all([map.set(key, value), map.set("small", 1), map.delete("gone")]),
+    );
+    await world.runFor(20_000);
+    t.deepEqual([[...world.node("n2").entries()], warned(option)], [[["small", 1]], 1]);
+    await reopen("n2", raised);
+    for (const id of world.ids) t.is(world.node(id).get(key), value);
+    t.deepEqual(world.failures, []);
   });

@@ -215,7 +215,9 @@ export class AntiEntropyCore implements Core<SyncMessage, never, SlowPeer | Disc
     const parts = { replica: this.#replica, messageBytesMax: this.#options.messageBytesMax };
     const { live } = this.#replica;
     const answer = answerRequest(request, from, parts, now);
-    if ((answer.unable && this.#replica.full) || this.#replica.live > live)
+    const lacksRoom =
+      this.#replica.full || request.give.some((entry) => this.#replica.limitExceededBy(entry));
+    if ((answer.unable && lacksRoom) || this.#replica.live > live)
       this.#options.collector?.pushed(from, request, now);
     if (this.#session?.isCatchingUp) answer.catchingUp = true;
     if (this.#options.collector?.isPartialFor(from)) answer.partial = true;

@@ -21,10 +21,20 @@ import { SyncState } from "./sync-state.ts";
 
 export type MapMessage = { readonly $case: "rumors"; readonly value: RumorMessage<Entry> } | SyncMessage;
 
+/** A peer has another `treeDepth`, or has sent an entry beyond one of this node's limits. */
+export interface Mismatch {
+  readonly type: "mismatch";
+  readonly peer: NodeId;
+  readonly option: "treeDepth" | "keyLengthMax" | "valueBytesMax";
+  /** The peer's depth, or the size of its key or value. */
+  readonly found: number;
+}
+
 /** Effects of the core besides sending and persisting. */
 export type MapOwn =
   | SlowPeer
   | Discarded
+  | Mismatch
   /** The value of a key has changed, or the key was deleted. */
   | { readonly type: "changed"; readonly entry: Entry }
   /** All writes of this node up to this ticket are on its disk. */
@@ -52,7 +62,7 @@ export interface MapCoreOptions
   readonly rumors: MapSettings<never>["rumors"] & Pick<RumorCoreOptions<Entry>, "rumorsMax" | "rememberMax">;
 }
 
-/** Maximum number of peers whose wrong clocks are remembered as reported. */
+/** Maximum number of peers whose wrong clocks or options are remembered as reported. */
 const apartMax = 20_000;
 
 /**
@@ -71,6 +81,8 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
   readonly #clock: MapClock;
   /** Peers whose machine clocks differ too much from this node's. */
   readonly #apart: Set<NodeId> = new Set();
+  /** The mismatches that were reported. */
+  readonly #mismatches: Set<string> = new Set();
   #isAhead = false;
   #tickets = 0;
   #records: ReplicaRecord[] = [];
@@ -169,12 +181,44 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
   receive(from: NodeId, message: MapMessage, now: number): void {
     this.replica.meet(from);
     this.#collector.heard(from, now);
+    this.#checkLimits(from, message);
     if (message.$case === "rumors") this.#rumors.receive(from, message.value, now);
     else {
       this.#clock.peerAgrees = this.#agrees(from, message.value.syncState?.wallMs ?? 0);
-      this.#sync.receive(from, message, now);
+      this.#sync.receive(from, this.#checkDepth(from, message), now);
       this.#clock.peerAgrees = false;
     }
+  }
+
+  #checkLimits(peer: NodeId, { $case, value }: MapMessage): void {
+    for (const entry of $case === "rumors"
+      ? value.rumors
+      : $case === "request"
+        ? value.give
+        : value.entries) {
+      const option = this.replica.limitExceededBy(entry);
+      if (option === undefined) continue;
+      const found = (option === "keyLengthMax" ? entry.key : entry.value).length;
+      this.#report({ type: "mismatch", peer, option, found });
+    }
+  }
+
+  /** A request from a tree of another depth gets no comparison. The peer then abandons its sync, and learns this node's depth. */
+  #checkDepth(peer: NodeId, message: SyncMessage): SyncMessage {
+    const found = message.value.syncState?.treeDepth;
+    if (found === undefined || found === this.#options.treeDepth) return message;
+    this.#report({ type: "mismatch", peer, option: "treeDepth", found });
+    return message.$case === "request"
+      ? { $case: "request", value: { ...message.value, compare: [] } }
+      : message;
+  }
+
+  #report(mismatch: Mismatch): void {
+    const id = `${mismatch.option} ${mismatch.peer}`;
+    if (this.#mismatches.has(id)) return;
+    this.#mismatches.add(id);
+    if (this.#mismatches.size > apartMax) deleteOldest(this.#mismatches);
+    this.#changes.push(mismatch);
   }
 
   /** Whether a peer's machine clock agrees with this node's. Peers that do not report their clock count as disagreeing. */
@@ -215,7 +259,10 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
       effects.push({ type: "send", to: effect.to, message: { $case: "rumors", value: effect.message } });
     for (const effect of this.#sync.drain()) {
       const syncState = effect.type === "send" && effect.message.value.syncState;
-      if (syncState) syncState.wallMs = Math.floor(this.#machine.wall());
+      if (syncState) {
+        syncState.wallMs = Math.floor(this.#machine.wall());
+        syncState.treeDepth = this.#options.treeDepth;
+      }
       effects.push(effect);
     }
     return effects;
