@@ -122,22 +122,34 @@ function isAlone<Value>(host: Host, { peers }: MapSettings<Value>): boolean {
   return typeof peers !== "function" && peers.every((peer) => peer === host.id);
 }
 
-function openJournal<Value>(
+async function openJournal<Value>(
   host: Host,
   settings: MapSettings<Value>,
+  entryBytesMax: number = settings.keyLengthMax * 3 + settings.valueBytesMax,
 ): ReturnType<typeof openCompactingJournal<ReplicaRecord>> {
-  return openCompactingJournal(host.disk, {
+  const opened = await openCompactingJournal(host.disk, {
     folder: `gossip/${settings.name}`,
     identity: `gossip/${settings.name}`,
     codec: ReplicaRecord,
     segmentBytes: settings.journalSegmentBytes,
-    recordBytesMax: settings.keyLengthMax * 3 + settings.valueBytesMax + recordOverheadBytes,
+    recordBytesMax: entryBytesMax + recordOverheadBytes,
     onFailure: (error) => host.fail(error),
     writer: new FastWriter(),
     extent: journalExtent(host),
     // The intact records are of no use: without a lost tombstone, a deleted key could return.
     healing: { health: host.health, atOpen: isAlone(host, settings) ? "refuse" : "discard" },
   });
+  const largest = opened.found.reduce((bytes, record) => Math.max(bytes, contentBytes(record)), 0);
+  if (largest <= entryBytesMax) return opened;
+  // A limit was lowered, but a compaction still has to write the earlier entries.
+  await opened.journal[Symbol.asyncDispose]();
+  return openJournal(host, settings, largest);
+}
+
+/** Upper bound of the bytes of a record's key and value. */
+function contentBytes({ record }: ReplicaRecord): number {
+  const entry = record?.$case === "entry" ? record.value.entry : undefined;
+  return entry ? entry.key.length * 3 + entry.value.length : 0;
 }
 
 /** The write is in memory and may still reach the disk. */

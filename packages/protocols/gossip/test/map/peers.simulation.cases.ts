@@ -114,3 +114,18 @@ for (const [option, key, value] of [
     for (const id of world.ids) t.is(world.node(id).get(key), value);
     t.deepEqual(world.failures, []);
   });
+
+test("a node keeps its large entries and compacts its journal after its limit was lowered", async (t) => {
+  const small = { journalSegmentBytes: 4_096, valueBytesMax: 1_000 };
+  const { world, reopen } = await pair(
+    { ...small, valueBytesMax: 9_000 },
+    { ...small, valueBytesMax: 9_000 },
+  );
+  await world.call("n1", (map) => map.set("large", "x".repeat(8_000)));
+  await world.runFor(3_000);
+  await reopen("n2", small);
+  await world.call("n2", async (map) => {
+    for (let i = 0; i < 1_500; i++) await map.set("k", "y".repeat(900));
+  });
+  t.deepEqual([world.failures, world.node("n2").has("large")], [[], true]);
+});
