@@ -58,6 +58,8 @@ for (const [kind, start, nodes, early] of [
       const rounds = Math.max(...world.ids.map((id) => world.node(id).metrics().repair_rounds));
       t.true(rounds < 300, `${rounds} rounds`);
       t.is(await read("n1"), "old");
+      // The early nodes drop their spare copies, so that some keys have no copy on them.
+      await world.runFor(20_000);
       await restart();
       await world.call("n1", (table) => table.acceptLoss());
       await world.runFor(2_000);
@@ -100,10 +102,10 @@ function cores(count, options) {
   return { table, act, read: (id) => distinct(keys.map((key) => table.get(id, key, 40))) };
 }
 
-test("a table shrinks by two failures at a time, and takes back a node that has missed this [slow]", (t) => {
+test("a table shrinks by a minority at a time, and takes back a node that has missed this [slow]", (t) => {
   const { table, act, read } = cores(8);
-  for (const pair of [ids(7, 8), ids(5, 6), ids(3, 4)]) {
-    act("fail", pair, 2_000);
+  for (const failed of [ids(7, 8), ids(5, 6), ids(4), ids(3)]) {
+    act("fail", failed, 2_000);
     t.is(read("n1"), "old");
   }
   act("join", ids(8));
