@@ -1,4 +1,4 @@
-export { OptionError, StoppedError, TimeoutError } from "@coterie/host";
+export { BusyError, OptionError, StoppedError, TimeoutError } from "@coterie/host";
 export { DiskError, DiskFullError, JournalCorruptError } from "@coterie/storage/errors";
 export { TableFullError, TooFewHoldersError, UndecodableValueError, ValueTooLargeError } from "./errors.ts";
 export { createChord } from "./node/chord-node.ts";

@@ -19,8 +19,6 @@ export class QuorumCall {
   readonly key: string;
   /** The entry to be written; undefined for a read. */
   entry: Entry | undefined;
-  /** The latest new timestamp of this node's earlier writes of the key. This write must get a later one. */
-  follows: Stamp | undefined;
   needed: number;
   /** The quorum of each node that has replied. */
   readonly quorums: Map<NodeId, number> = new Map();
