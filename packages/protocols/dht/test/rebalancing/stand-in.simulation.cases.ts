@@ -55,10 +55,9 @@ test("a writer id whose last use is forgotten is used again only if the new hold
   t.is(write("cart", seen, seen).writer, writer);
 });
 
-test("tombstones do not fill a stand-in once the loss of the holder is accepted", (t) => {
+test("tombstones do not fill a stand-in whose holder never returns", (t) => {
   const table = new Table(2, { copies: 1, keepDeletedMs: 10_000, bytesMax: 2_000 });
   table.fail("n2");
-  table.core("n1").acceptLoss(table.now);
   for (let i = 0; i < 150; i++) {
     table.run(1_000);
     t.is(table.put("n1", `k${i}`, "new"), "done");
