@@ -302,9 +302,9 @@ export interface ReplicatedMapOptions<Value> {
    * once if they take it beyond this limit. Default: 1,000,000.
    */
   readonly entriesMax?: number;
-  /** Maximum length of a key in UTF-16 code units. Must be the same on every node. Default: 256. */
+  /** Maximum length of a key in UTF-16 code units. A node refuses longer keys of its peers. Default: 256. */
   readonly keyLengthMax?: number;
-  /** Maximum size of an encoded value. Must be the same on every node. Default: 65,536. */
+  /** Maximum size of an encoded value. A node refuses larger values of its peers. Default: 65,536. */
   readonly valueBytesMax?: number;
   /** Maximum total size of the entries in one packet. A larger entry is sent in a packet of its own. Default: 65,536. */
   readonly messageBytesMax?: number;
