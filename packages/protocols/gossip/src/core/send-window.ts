@@ -12,9 +12,6 @@ interface InFlight {
   /** The link's count of delivered bytes at which all of them have arrived. */
   doneAt: number;
   readonly since: number;
-  /** The link's count of delivered bytes, and when it last grew. */
-  delivered: number;
-  movedAt: number;
   /** The messages that a reply can refer to, oldest first. */
   readonly messages: { readonly ids: readonly string[]; readonly bytes: number }[];
 }
@@ -41,8 +38,6 @@ export class SendWindow {
     for (const [peer, sent] of this.#inFlight) {
       const link = this.#links(peer);
       const { queuedBytes = 0, deliveredBytes = 0 } = link ?? {};
-      if (deliveredBytes > sent.delivered) sent.movedAt = now;
-      sent.delivered = deliveredBytes;
       sent.bytes = Math.min(queuedBytes, sent.bytes, sent.doneAt - deliveredBytes);
       while (sent.messages.length > 0 && bytesOf(sent) - sent.messages[0]!.bytes >= sent.bytes)
         sent.messages.shift();
@@ -55,13 +50,6 @@ export class SendWindow {
     return this.#total < totalBytesMax && (this.#inFlight.get(peer)?.bytes ?? 0) < peerBytesMax;
   }
 
-  /** Whether the peer has stopped taking messages. It may still send some, if its link has failed in one direction. */
-  isStuck(peer: NodeId, now: number): boolean {
-    const [sent, link] = [this.#inFlight.get(peer), this.#links(peer)];
-    if (sent === undefined || link === undefined) return false;
-    return isStalled({ ...link, silentMs: Number.POSITIVE_INFINITY }, now - sent.movedAt);
-  }
-
   /** Whether the total has room for a further message in this round. */
   get hasSpareRoom(): boolean {
     return this.#total + this.#roundBytes < totalBytesMax;
@@ -72,14 +60,7 @@ export class SendWindow {
     this.#roundBytes += bytes;
     const link = bytes < countedBytesMin && !isExtra ? undefined : this.#links(peer);
     if (link === undefined) return;
-    const sent = this.#inFlight.get(peer) ?? {
-      bytes: 0,
-      doneAt: 0,
-      since: now,
-      delivered: link.deliveredBytes,
-      movedAt: now,
-      messages: [],
-    };
+    const sent = this.#inFlight.get(peer) ?? { bytes: 0, doneAt: 0, since: now, messages: [] };
     if (ids) sent.messages.push({ ids, bytes });
     sent.bytes += bytes;
     sent.doneAt = link.deliveredBytes + Math.max(link.queuedBytes + bytes, sent.bytes);

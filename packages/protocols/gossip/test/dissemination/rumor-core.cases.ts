@@ -226,21 +226,3 @@ test("a node that hears no peer sends one packet in each period, however many ru
   while (node.deadline < 1_000) node.advance(node.deadline);
   t.is(node.drain().length, 5);
 });
-
-test("a peer without room holds up the others until it is stuck, even if it still sends, or until it is unlisted", (t) => {
-  const link = { silentMs: 0, queuedBytes: 2 ** 20, deliveredBytes: 0, receivedBytes: 0 };
-  for (const isUnlisted of [false, true]) {
-    const peers = ["b", "c"];
-    const links = (peer: string) => (peer === "b" ? link : undefined) as never;
-    const node = core({ queues: true, peers, rumorsMax: 100, links });
-    const sentUntil = (end: number): number => {
-      while (node.deadline <= end) node.advance(node.deadline);
-      return told(node).length;
-    };
-    for (const item of twenty(65_536)) node.tell(item, 0);
-    sentUntil(2_000);
-    t.is(sentUntil(2_500), 0);
-    if (isUnlisted) peers.shift();
-    t.true(sentUntil(isUnlisted ? 2_700 : 5_000) > 0);
-  }
-});

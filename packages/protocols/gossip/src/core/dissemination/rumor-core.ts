@@ -44,8 +44,8 @@ const lastContacts = 3;
 const largeBytesMin = 1_024;
 /** The shortest wait for room in the send window. It doubles while there is none. */
 const retryMsMin = 5;
-/** An attempt to catch up ends after drawing this many peers that are stuck. */
-const stuckPeersMax = 4;
+/** An attempt to catch up ends after drawing this many peers that have no room. */
+const fullPeersMax = 4;
 
 /** A rumor that this node is still spreading. */
 interface Hot<Item> {
@@ -73,8 +73,6 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
   readonly #own: Set<Item> = new Set();
   #ownBytes = 0;
   readonly #window: SendWindow;
-  /** A drawn peer that had no room. No other is contacted before it, or the fast peers would end each rumor among themselves. */
-  #awaited: NodeId | undefined;
   #roundAt: number = Number.POSITIVE_INFINITY;
   #catchUpAt: number = Number.POSITIVE_INFINITY;
   #retryMs: number = retryMsMin;
@@ -157,42 +155,25 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
   }
 
   #round(now: number): void {
-    for (const to of this.#draw(this.#options.fanout)) {
+    const { peers, fanout, id, random } = this.#options;
+    for (const to of samplePeers(peers, fanout, id, random)) {
       if (this.#hot.size === 0) break;
-      this.#offer(to, now, false);
-      if (this.#awaited !== undefined) break;
+      if (this.#window.hasRoom(to)) this.#contact(to, now);
     }
     this.#roundAt = this.#hot.size > 0 ? now + this.#options.periodMs : Number.POSITIVE_INFINITY;
   }
 
-  /** The next peers to contact, beginning with the awaited one if it is still listed. */
-  #draw(count: number): readonly NodeId[] {
-    const { peers, id, random } = this.#options;
-    const awaited = this.#awaited;
-    this.#awaited = undefined;
-    const drawn = samplePeers(peers, count, id, random);
-    if (awaited === undefined || !listOf(peers).includes(awaited)) return drawn;
-    return [awaited, ...drawn.filter((peer) => peer !== awaited)].slice(0, count);
-  }
-
-  /** Contacts a peer if it has room, and returns whether it did. Without a queue, syncs make up for a skipped peer. */
-  #offer(to: NodeId, now: number, isExtra: boolean): boolean {
-    const hasRoom = this.#window.hasRoom(to);
-    if (hasRoom) this.#contact(to, now, isExtra);
-    else if (this.#options.queues && !this.#window.isStuck(to, now)) this.#awaited = to;
-    return hasRoom;
-  }
-
   /** Sends further packets, each to a random peer, so that a rumor spreads as fast among many others as it does alone. */
   #catchUp(now: number): void {
-    const { periodMs } = this.#options;
+    const { peers, id, random, periodMs } = this.#options;
     this.#retryMs = Math.min(2 * this.#retryMs, periodMs);
-    let stuckPeers = 0;
-    while (this.#isBehind && this.#dueAt <= now && this.#window.hasSpareRoom && stuckPeers < stuckPeersMax) {
-      const [to] = this.#draw(1);
-      if (to !== undefined && this.#offer(to, now, true)) this.#retryMs = retryMsMin;
-      else if (this.#awaited !== undefined) break;
-      else stuckPeers++;
+    let fullPeers = 0;
+    while (this.#isBehind && this.#dueAt <= now && this.#window.hasSpareRoom && fullPeers < fullPeersMax) {
+      const [to] = samplePeers(peers, 1, id, random);
+      if (to !== undefined && this.#window.hasRoom(to)) {
+        this.#contact(to, now, true);
+        this.#retryMs = retryMsMin;
+      } else fullPeers++;
     }
     if (!this.#isBehind || this.#dueAt > now) this.#retryMs = retryMsMin;
     this.#catchUpAt = this.#isBehind ? Math.max(this.#dueAt, now + this.#retryMs) : Number.POSITIVE_INFINITY;
