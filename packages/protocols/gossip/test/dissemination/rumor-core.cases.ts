@@ -226,3 +226,69 @@ test("a node that hears no peer sends one packet in each period, however many ru
   while (node.deadline < 1_000) node.advance(node.deadline);
   t.is(node.drain().length, 5);
 });
+
+/** A node has spread large rumors to the end, while the link to "b" has delivered nothing. */
+function withFullPeer(count: number, options: Partial<RumorCoreOptions<string>> = {}) {
+  const link = { silentMs: 0, queuedBytes: 2 ** 20, deliveredBytes: 0, receivedBytes: 0 };
+  const peers = ["b", "c"];
+  const links = (peer: string) => (peer === "b" ? link : undefined) as never;
+  const bytesOf = () => 2 ** 16;
+  const node = core({
+    queues: true,
+    peers,
+    links,
+    bytesOf,
+    fanout: 2,
+    contactsMax: 2,
+    rumorsMax: 1_000,
+    rememberMax: 1_000,
+    ...options,
+  });
+  const runUntil = (end: number) => {
+    while (node.deadline <= end) node.advance(node.deadline);
+    return node.drain();
+  };
+  for (let i = 0; i < count; i++) node.tell(`${i}`, 0);
+  const effects = runUntil(100_000);
+  const recover = () => {
+    Object.assign(link, { silentMs: 0, queuedBytes: 0 });
+    return runUntil(300_000).flatMap((effect) => (effect.type === "send" ? effect.message.rumors : []));
+  };
+  return { node, link, peers, effects, runUntil, recover };
+}
+
+test("rumors that are owed to a peer are bounded, and the others are reported", (t) => {
+  const { node, effects, recover } = withFullPeer(400, { contactsMax: 4, periodMs: 10 });
+  t.is(node.metrics().hot, 0);
+  t.true(node.metrics().crowded_out_total! > 0);
+  t.true(effects.some(({ type }) => type === "lost"));
+  t.is(recover().length, 256);
+  t.is(node.deadline, Number.POSITIVE_INFINITY);
+});
+
+test("an owed rumor expires after half of rememberMax newer ones", (t) => {
+  const { node, recover } = withFullPeer(100, { rememberMax: 100 });
+  t.true(recover().every((id) => Number(id) >= 50));
+  t.true(node.metrics().crowded_out_total! > 0);
+});
+
+for (const reason of ["unlisted", "silent"])
+  test(`nothing is owed to a peer that is ${reason}`, (t) => {
+    const { node, link, peers, runUntil, recover } = withFullPeer(20);
+    t.true(Number.isFinite(node.deadline));
+    if (reason === "unlisted") peers.shift();
+    else link.silentMs = 31_000;
+    runUntil(101_000);
+    t.deepEqual(recover(), []);
+  });
+
+test("a rumor that returns after its id was forgotten is not delivered again", (t) => {
+  const node = core({ queues: true, rememberMax: 2 });
+  node.receive("b", push("p/1", "p/3", "p/4", "p/5"), 0);
+  node.drain();
+  node.receive("c", push("p/1", "p/3", "q/1"), 1);
+  t.deepEqual(
+    node.drain().flatMap((effect) => (effect.type === "heard" ? [effect.item] : [])),
+    ["q/1"],
+  );
+});
