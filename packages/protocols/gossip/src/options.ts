@@ -95,7 +95,7 @@ export interface RumorsOptions<Message> {
    * Default: 1,024.
    */
   readonly rumorsMax?: number;
-  /** Number of recent ids to keep for duplicate detection. A rumor that its sender told before a forgotten one is ignored. Default: 65,536. */
+  /** Number of recent ids to keep for duplicate detection. Duplicates of older rumors are delivered again. Default: 65,536. */
   readonly rememberMax?: number;
 }
 

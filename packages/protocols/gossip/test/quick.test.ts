@@ -5,7 +5,6 @@ import "./dissemination/broadcast.simulation.cases.ts";
 import "./map/keys.simulation.cases.ts";
 import "./map/peers.simulation.cases.ts";
 import "./dissemination/gossip-channel.simulation.cases.ts";
-import "./dissemination/slow-peers.simulation.cases.ts";
 import "./dissemination/overlay.cases.ts";
 import "./dissemination/plumtree-core.cases.ts";
 import "./dissemination/residue.cases.ts";

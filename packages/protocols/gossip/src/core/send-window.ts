@@ -7,9 +7,6 @@ const totalBytesMax = 192 * 1_024;
 /** Smaller messages burden no link, and the transport may acknowledge them late. */
 const countedBytesMin = 2_048;
 
-/** A peer that takes no messages and is silent for this long counts as down. */
-const downAfterMs = 30_000;
-
 interface InFlight {
   bytes: number;
   /** The link's count of delivered bytes at which all of them have arrived. */
@@ -50,23 +47,7 @@ export class SendWindow {
   }
 
   hasRoom(peer: NodeId): boolean {
-    return this.#total < totalBytesMax && !this.isFull(peer);
-  }
-
-  /** Whether the peer's own part of the window is full, whatever the total is. */
-  isFull(peer: NodeId): boolean {
-    return (this.#inFlight.get(peer)?.bytes ?? 0) >= peerBytesMax;
-  }
-
-  /** Whether a message of low priority fits. It may use only half of each limit, so that it does not hold up other messages. */
-  isHalfEmpty(peer: NodeId): boolean {
-    const bytes = this.#inFlight.get(peer)?.bytes ?? 0;
-    return this.#total + this.#roundBytes < totalBytesMax / 2 && bytes < peerBytesMax / 2;
-  }
-
-  isDown(peer: NodeId, now: number): boolean {
-    const since = this.#inFlight.get(peer)?.since ?? now;
-    return Math.min(this.#links(peer)?.silentMs ?? 0, now - since) > downAfterMs;
+    return this.#total < totalBytesMax && (this.#inFlight.get(peer)?.bytes ?? 0) < peerBytesMax;
   }
 
   /** Whether the total has room for a further message in this round. */

@@ -17,8 +17,7 @@ export const channelDescription: MetricsDescription = {
     repeated_total: "Duplicates received, with Plumtree.",
     told_total: "Rumors sent.",
     refused_total: "Rumors that were rejected.",
-    crowded_out_total:
-      "Rumors that ended early to make room for newer ones, or were dropped for a slow peer.",
+    crowded_out_total: "Rumors that ended early to make room for newer ones.",
     forwarded_total: "Copies that flooding has sent.",
     spared_total: "Copies that flooding has left out at random.",
     dropped_total:

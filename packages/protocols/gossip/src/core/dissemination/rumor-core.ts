@@ -1,4 +1,3 @@
-/// <reference lib="es2026.collection" />
 import type { Core, Effect, NodeId, Random } from "@coterie/host";
 import { Fifo } from "@coterie/node-kit";
 import type { ProtocolSettings, RumorsOptions } from "../../options.ts";
@@ -6,8 +5,6 @@ import { type Links, noLinks } from "../links.ts";
 import { listOf, samplePeers } from "../peers.ts";
 import { SendWindow } from "../send-window.ts";
 import type { Heard, Lost } from "./dissemination-core.ts";
-import { ForgottenIds } from "./forgotten-ids.ts";
-import { OwedRumors } from "./owed-rumors.ts";
 import { RecentIds } from "./recent-ids.ts";
 
 /** Rumors, and the ids of received rumors that the sender already knew. */
@@ -53,8 +50,6 @@ const fullPeersMax = 4;
 /** A rumor that this node is still spreading. */
 interface Hot<Item> {
   readonly item: Item;
-  /** How many rumors this node had received or told before this one. */
-  readonly index: number;
   contacts: number;
   /** Number of contacts that counted towards losing interest. */
   unnecessary: number;
@@ -72,17 +67,12 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
   readonly #hot: Map<string, Hot<Item>> = new Map();
   #hotBytes = 0;
   readonly #seen: RecentIds;
-  readonly #forgotten: ForgottenIds = new ForgottenIds();
   readonly #waiting: Fifo<Item> = new Fifo();
   #waitingBytes = 0;
   /** The waiting rumors that this node has started. */
   readonly #own: Set<Item> = new Set();
   #ownBytes = 0;
   readonly #window: SendWindow;
-  readonly #owed: Map<NodeId, OwedRumors<Item>> = new Map();
-  /** How many rumors have become hot. */
-  #started = 0;
-  #sendOwedAt: number = Number.POSITIVE_INFINITY;
   #roundAt: number = Number.POSITIVE_INFINITY;
   #catchUpAt: number = Number.POSITIVE_INFINITY;
   #retryMs: number = retryMsMin;
@@ -105,7 +95,7 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
   }
 
   get deadline(): number {
-    return Math.min(this.#roundAt, this.#catchUpAt, this.#sendOwedAt);
+    return Math.min(this.#roundAt, this.#catchUpAt);
   }
 
   /**
@@ -162,7 +152,6 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
     this.#window.refresh(now);
     if (now >= this.#roundAt) this.#round(now);
     this.#catchUp(now);
-    this.#sendOwed(now);
   }
 
   #round(now: number): void {
@@ -170,7 +159,6 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
     for (const to of samplePeers(peers, fanout, id, random)) {
       if (this.#hot.size === 0) break;
       if (this.#window.hasRoom(to)) this.#contact(to, now);
-      else this.#owe(to, now);
     }
     this.#roundAt = this.#hot.size > 0 ? now + this.#options.periodMs : Number.POSITIVE_INFINITY;
   }
@@ -185,42 +173,10 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
       if (to !== undefined && this.#window.hasRoom(to)) {
         this.#contact(to, now, true);
         this.#retryMs = retryMsMin;
-      } else {
-        if (to !== undefined) this.#owe(to, now);
-        fullPeers++;
-      }
+      } else fullPeers++;
     }
     if (!this.#isBehind || this.#dueAt > now) this.#retryMs = retryMsMin;
     this.#catchUpAt = this.#isBehind ? Math.max(this.#dueAt, now + this.#retryMs) : Number.POSITIVE_INFINITY;
-  }
-
-  /** Keeps the next packet for a peer without room, or the fast peers would end its rumors among themselves. */
-  #owe(to: NodeId, now: number): void {
-    const { queues, bytesOf } = this.#options;
-    if (!queues || !this.#window.isFull(to) || this.#window.isDown(to, now)) return;
-    const owed = this.#owed.getOrInsertComputed(to, () => new OwedRumors());
-    let dropped = 0;
-    for (const [id, { item, index }] of this.#batch())
-      if (!owed.add(id, { item, index, bytes: bytesOf(item) })) dropped++;
-    this.#countCrowdedOut(dropped);
-  }
-
-  #sendOwed(now: number): void {
-    const { peers, idOf, messageBytesMax, rememberMax, periodMs } = this.#options;
-    // An older rumor would waste the link, because the peer may take it for a duplicate.
-    const indexMin = this.#started + this.#waiting.length - rememberMax / 2;
-    for (const [to, owed] of this.#owed) {
-      const isGone = this.#window.isDown(to, now) || !listOf(peers).includes(to);
-      while (!isGone && owed.size > 0 && this.#window.isHalfEmpty(to)) {
-        const { items, bytes, expired } = owed.take(messageBytesMax, indexMin);
-        this.#countCrowdedOut(expired);
-        if (items.length === 0) break;
-        this.#window.sent(to, bytes, now, items.map(idOf), true);
-        this.#send(to, items);
-      }
-      if (isGone || owed.size === 0) this.#owed.delete(to);
-    }
-    this.#sendOwedAt = this.#owed.size > 0 ? now + periodMs : Number.POSITIVE_INFINITY;
   }
 
   /** Ends a rumor that a later one replaces, if it is large and delays others. A small one lets watchers see each step. */
@@ -267,11 +223,6 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
     this.#counts.known_total += repeated.length;
     if (this.#options.feedback && repeated.length > 0)
       this.#effects.push({ type: "send", to: from, message: { rumors: [], known: repeated } });
-    const owed = this.#owed.get(from);
-    if (owed !== undefined) {
-      for (const id of [...known, ...rumors.map(this.#options.idOf)]) owed.delete(id);
-      if (known.length > 0) this.#sendOwedAt = now;
-    }
     // More rumors may be due now, and a reply shows that the window has room again.
     if (this.#isBehind) this.#catchUpAt = Math.min(this.#catchUpAt, Math.max(now, this.#dueAt));
   }
@@ -286,8 +237,7 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
 
   #learn(item: Item, from: NodeId, now: number): "new" | "known" | "refused" {
     const id = this.#options.idOf(item);
-    // A slow peer can relay a rumor after its id is forgotten, so a rumor that old counts as a duplicate.
-    if (this.#seen.has(id) || this.#forgotten.judge(id) !== "new") return "known";
+    if (this.#seen.has(id)) return "known";
     const verdict = this.#options.classify?.(item, from, now) ?? "new";
     if (verdict === "refused") this.#counts.refused_total++;
     if (verdict !== "new") return verdict;
@@ -300,9 +250,8 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
 
   #addHot(item: Item): void {
     const id = this.#options.idOf(item);
+    this.#seen.add(id);
     const { rumorsMax, queues, bytesOf } = this.#options;
-    const forgotten = this.#seen.add(id);
-    if (queues && forgotten !== undefined) this.#forgotten.add(forgotten);
     if (this.#hot.size >= rumorsMax && (!queues || this.#fullness >= 1)) this.#evict();
     this.#waiting.push(item);
     this.#waitingBytes += bytesOf(item);
@@ -319,7 +268,7 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
     // An id that is no longer remembered can return while its rumor is still hot.
     if (this.#hot.delete(id)) this.#hotBytes -= bytesOf(item);
     this.#hotBytes += bytesOf(item);
-    this.#hot.set(id, { item, index: this.#started++, contacts: 0, unnecessary: 0, at: this.#now });
+    this.#hot.set(id, { item, contacts: 0, unnecessary: 0, at: this.#now });
   }
 
   #end(id: string): void {
@@ -337,12 +286,8 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
       if (rumor.contacts > contacts) [most, contacts] = [id, rumor.contacts];
     if (most === undefined) return;
     this.#end(most);
-    this.#countCrowdedOut(1);
-  }
-
-  #countCrowdedOut(count: number): void {
-    this.#counts.crowded_out_total += count;
-    if (count > 0 && this.#options.queues) this.#effects.push({ type: "lost", metric: "crowded_out_total" });
+    this.#counts.crowded_out_total++;
+    if (this.#options.queues) this.#effects.push({ type: "lost", metric: "crowded_out_total" });
   }
 
   #contact(to: NodeId, now: number, isExtra = false): void {
@@ -352,7 +297,6 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
     const bytes = told.reduce((sum, [, { item }]) => sum + bytesOf(item), 0);
     this.#window.sent(to, bytes, now, this.#options.queues ? told.map(([id]) => id) : undefined, isExtra);
     for (const [id, rumor] of told) {
-      this.#owed.get(to)?.delete(id);
       rumor.contacts++;
       rumor.at = now;
       // Move the rumor to the end: rumors that do not fit into this message come first in the next one.
@@ -361,13 +305,12 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
       if (!this.#options.feedback) this.#countUnnecessary(id);
       if (rumor.contacts >= contactsMax) this.#end(id);
     }
-    const items = told.map(([, { item }]) => item);
-    this.#send(to, items);
-  }
-
-  #send(to: NodeId, rumors: readonly Item[]): void {
-    this.#counts.told_total += rumors.length;
-    this.#effects.push({ type: "send", to, message: { rumors, known: [] } });
+    this.#counts.told_total += told.length;
+    this.#effects.push({
+      type: "send",
+      to,
+      message: { rumors: told.map(([, { item }]) => item), known: [] },
+    });
   }
 
   #batch(): [string, Hot<Item>][] {

@@ -61,8 +61,7 @@ const lossReasons: Readonly<Record<Lost["metric"], string>> = {
   given_up_total:
     "The neighbours that announced them have failed, no longer have them, or are behind a very slow link. If no node has failed, send more slowly, or raise keepBytesMax on all nodes.",
   refused_total: "It cannot decode them. Use the same codec and payloadBytesMax on all nodes.",
-  crowded_out_total:
-    "Its queue of rumors is full, or a peer is too slow, so some nodes may miss them. Send more slowly.",
+  crowded_out_total: "Its queue of rumors is full, so some nodes may miss them. Send more slowly.",
 };
 
 const senderOf = (id: string): NodeId => id.slice(0, id.indexOf("#"));
