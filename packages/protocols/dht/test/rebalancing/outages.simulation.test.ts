@@ -338,18 +338,3 @@ test("a partition that outlasts keepDeletedMs restores no key, and the tombstone
     [],
   );
 });
-
-test("any two of three nodes go on, also if they have never run without the third", (t) => {
-  const { table, read } = cores(3);
-  for (const [down, reader] of [
-    ["n1", "n2"],
-    ["n2", "n3"],
-    ["n3", "n1"],
-  ]) {
-    const up = ids(1, 2, 3).filter((id) => id !== down);
-    for (const id of up) table.views.set(id, up);
-    table.views.set(down, [down]);
-    table.run(2_000);
-    t.deepEqual([read(reader), read(down)], ["old", "timeout"], down);
-  }
-});

@@ -19,8 +19,6 @@ export class Roster {
   #staying = 0;
   /** The nodes that this one forgot when fewer than a quorum remained. They may still hand over their values. */
   #forgotten: Set<NodeId> = new Set();
-  /** Absent nodes whose values the members have, but which stay in the roster until a member leaves. */
-  #unneeded: readonly NodeId[] = [];
   /** The nodes of the roster that are not members. */
   absent: readonly NodeId[] = [];
 
@@ -94,12 +92,6 @@ export class Roster {
     this.#store(this.#placement.members);
   }
 
-  /** The members have all values. If they are fewer than the copies of a key, an absent node still counts when it returns. */
-  replace(): void {
-    if (this.#placement.members.length >= this.#replica.state.members) this.reset();
-    else this.#unneeded = this.absent;
-  }
-
   /** Forgets the absent nodes, which will not return. */
   acceptLoss(): void {
     this.reset();
@@ -110,7 +102,7 @@ export class Roster {
   remove(node: NodeId): void {
     const wasListed = this.nodes.includes(node) || this.#forgotten.delete(node);
     this.#left.add(node);
-    this.#store(this.nodes.filter((one) => !wasListed || !this.#unneeded.includes(one)));
+    this.#store(this.nodes);
     this.change(this.#placement);
     if (wasListed && this.#forgotten.size === 0) this.#lowerQuorum();
   }
@@ -138,7 +130,6 @@ export class Roster {
     const nodes = all.filter((node) => !this.#left.has(node));
     const [before, members] = [new Set(this.nodes), new Set(placement.members)];
     this.absent = nodes.filter((node) => !members.has(node) && !placement.isDistant?.(node));
-    this.#unneeded = this.#unneeded.filter((node) => this.absent.includes(node));
     // Before it knows of a table, a node has no values to miss.
     if (this.#replica.state.foundedAt === 0) this.absent = [];
     else if (nodes.length !== before.size || nodes.some((node) => !before.has(node)))
