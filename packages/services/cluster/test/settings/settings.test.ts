@@ -248,19 +248,19 @@ test.serial(
 );
 
 test.serial(
-  "a secret file gives the same keys as before, with a warning if its other copies may differ [slow]",
+  "a secret file gives the keys of its text, with a warning if its other copies may differ [slow]",
   async (t) => {
     enter("files");
-    for (const [content, warning] of [
+    for (const [content, warning, text = content] of [
       [`\uFEFF${trimmed}\r\n`, /^$/],
       [`# The secret\r\n${trimmed}`, /several lines/],
-      [Buffer.from(trimmed, "utf16le"), /UTF-16/],
+      [Buffer.from(trimmed, "utf16le"), /^$/, trimmed],
     ] as const) {
       said = [];
       writeFileSync("secret", content);
       const keys = await keysFromSecretFile("secret");
       t.regex(said.join(), warning);
-      t.deepEqual(keys, keysFromSecret(content.toString().trim()));
+      t.deepEqual(keys, keysFromSecret(text.trim()));
     }
   },
 );
