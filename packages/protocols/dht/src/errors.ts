@@ -60,6 +60,28 @@ export class TooFewHoldersError extends TimeoutError {
 }
 
 /**
+ * This node has an old value that the other nodes lack, and they no longer have the tombstones of that time. Either the key was
+ * deleted while this node was away, or they have never had the value. The table has stopped on this node, and keeps its folder.
+ * - May have happened: yes
+ * - What to do: Start the table with `whenAwayTooLong: "discard"`, which drops such values. If this node may have the only copies
+ *   of acknowledged writes, copy its folder first.
+ */
+export class AwayTooLongError extends Error {
+  readonly code = "DHT_AWAY_TOO_LONG";
+  override readonly name = "AwayTooLongError";
+  /** A write that was waiting may have been stored. */
+  readonly mayCommit = true;
+
+  constructor(table: string, key: string) {
+    super(
+      `The table "${table}" has stopped on this node, which was away for longer than tombstones are kept, or has an old backup. The other nodes lack its value of ${JSON.stringify(key)}, and may have deleted it. To drop such values and go on, start the table with whenAwayTooLong: "discard". If this node may have the only copies of acknowledged writes, copy its folder first.`,
+    );
+  }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(AwayTooLongError, "dht.AwayTooLongError");
+}
+
+/**
  * The nodes responsible for the key are out of space, or cannot merge its versions. One replica may still have stored the value.
  * - May have happened: yes
  * - What to do: Delete values, add nodes, or raise `bytesMax`. If a node reports a full disk, make room on it. If the error names a key, delete it and write a smaller value.

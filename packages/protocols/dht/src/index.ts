@@ -1,6 +1,12 @@
 export { BusyError, OptionError, StoppedError, TimeoutError } from "@coterie/host";
 export { DiskError, DiskFullError, JournalCorruptError } from "@coterie/storage/errors";
-export { TableFullError, TooFewHoldersError, UndecodableValueError, ValueTooLargeError } from "./errors.ts";
+export {
+  AwayTooLongError,
+  TableFullError,
+  TooFewHoldersError,
+  UndecodableValueError,
+  ValueTooLargeError,
+} from "./errors.ts";
 export { createChord } from "./node/chord-node.ts";
 export type { Chord, Dht, DhtNode, Found, Kept, PutOptions, Route, WriteOptions } from "./node/dht.ts";
 export { createDht } from "./node/dht-node.ts";

@@ -56,10 +56,16 @@ export interface DhtOptions<Value> {
   /** Bandwidth limit for copying values between nodes, in bytes per second. Default: 16 MiB. */
   readonly handoffBytesPerSecond?: number;
   /**
-   * How long to keep tombstones. A node that has been offline for longer than this period verifies its values with other
-   * nodes before serving them. With `Infinity`, a tombstone is dropped only for room. Default: 10 days.
+   * How long to keep tombstones, and so how long a node can be away and still learn of each deletion. With `Infinity`, a
+   * tombstone is dropped only for room. Default: 10 days.
    */
   readonly keepDeletedMs?: number;
+  /**
+   * What a node does with old values that the others lack and may have deleted while it was away. With `stop`, its table stops
+   * with `AwayTooLongError`. With `discard`, it drops them, even if no other node has ever had them. By default, it stops,
+   * unless `keepDeletedMs` is less than 10 days.
+   */
+  readonly whenAwayTooLong?: "stop" | "discard";
   /** Maximum length of a key in characters. Default: 512. */
   readonly keyLengthMax?: number;
   /** Maximum size of an encoded value. Default: 1 MiB. */
@@ -219,6 +225,7 @@ export const optionTable: OptionTable<DhtOptions<unknown>> = {
     ],
   },
   ...common,
+  whenAwayTooLong: { default: "stop", oneOf: ["stop", "discard"] },
   zoneOf: { default: (id) => id, is: [isFunction, "be a function"] },
   membersIntervalMs: { default: 200 },
   repairIntervalMs: { default: 30_000 },

@@ -6,6 +6,7 @@ import "./storage/expiry.simulation.cases.ts";
 import "./node/interrupted.simulation.cases.ts";
 import "./kademlia/kademlia.simulation.cases.ts";
 import "./multicast/multicast.simulation.cases.ts";
+import "./rebalancing/absences.simulation.cases.ts";
 import "./rebalancing/survival.simulation.cases.ts";
 import "./node/table.simulation.cases.ts";
 import "./rebalancing/recovery.simulation.cases.ts";

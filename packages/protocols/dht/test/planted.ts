@@ -46,17 +46,17 @@ export const planted = [
   {
     name: "dropped-too-early",
     what: "drops values of other owners before all of them have those",
-    file: "src/core/rebalancing/rebalancer.ts",
-    find: "if (!others.every((node) => !this.#sync.silent.has(node) && compared.get(node))) return false;",
+    file: "src/core/rebalancing/round.ts",
+    find: "if (!this.otherOwners(arc).every((node) => !this.silent.has(node) && compared.get(node))) return false;",
     replace: "",
     test: "test/nodes.simulation.test.ts",
   },
   {
     name: "stale-values-return",
     what: "trusts the values of a node that was away too long",
-    file: "src/core/storage/replica.ts",
-    find: "return seenWallMs > 0 && this.#options.wall() - seenWallMs > this.#keptMs;",
+    file: "src/core/kademlia/kademlia-replica.ts",
+    find: "return seenWallMs > 0 && seenWallMs <= this.oldMs;",
     replace: "return seenWallMs < 0;",
-    test: "test/nodes.simulation.test.ts",
+    test: "test/quick.test.ts",
   },
 ];

@@ -11,6 +11,8 @@ import "./multicast/multicast.cases.ts";
 import "./node/overlay-nodes.cases.ts";
 import "./rebalancing/handover.cases.ts";
 import "./rebalancing/rebalancing.cases.ts";
+import "./storage/converted-folders.cases.ts";
+import "./storage/merged-values.cases.ts";
 import "./storage/kept-tombstones.cases.ts";
 import "./storage/replica-limits.cases.ts";
 import "./routing.cases.ts";

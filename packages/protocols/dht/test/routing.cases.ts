@@ -128,7 +128,7 @@ test("a node with a slow disk stays a contact, and a node that speaks again is n
 });
 
 test("a call counts only complete replicas of the oldest table, and asks the others again after a pause", (t) => {
-  const call = new QuorumCall({ number: 1, id: 0, key: "k" }, 2, 2);
+  const call = new QuorumCall({ number: 1, id: 0, key: "k" }, 2, 2, { wall: () => 0 });
   const next = () => call.next([..."abcd"]).join("");
   const answer = (node, foundedAt, said = {}) => call.answered(node, { foundedAt }, said) ?? next();
   const [older, newer] = [entryOf("k", 1), entryOf("k", 2)];

@@ -2,7 +2,7 @@ import type { HybridClock } from "@coterie/clocks";
 import type { Core, NodeId } from "@coterie/host";
 import type { LateAnswers } from "@coterie/node-kit";
 import type { Contact, DhtRecord } from "../gen/dht.ts";
-import type { QuorumCall } from "./calls/quorum-call.ts";
+import type { CallRules, QuorumCall } from "./calls/quorum-call.ts";
 import type { LinkRate } from "./calls/write-backlog.ts";
 import type { Identifier } from "./identifiers.ts";
 import type { Content } from "./storage/entry.ts";
@@ -16,7 +16,7 @@ export interface Route {
   readonly path: readonly NodeId[];
 }
 
-export interface TableCoreOptions extends ReplicaOptions {
+export interface TableCoreOptions extends ReplicaOptions, CallRules {
   readonly self: NodeId;
   readonly copies: number;
   /** Writer id in timestamps: unique for each process of this node. */
@@ -26,8 +26,6 @@ export interface TableCoreOptions extends ReplicaOptions {
   readonly after: number;
   readonly lateAnswers?: LateAnswers;
   readonly linkRate?: LinkRate;
-  /** Like `merge`, for the replies to a read. The result may be too large to be stored. */
-  readonly mergeAnySize?: ReplicaOptions["merge"];
   /** The records found on disk. The node empties the list once the core exists. */
   readonly found: readonly DhtRecord[];
 }
@@ -48,6 +46,8 @@ export type TableEffect =
   | { readonly type: "shortOfRoom" }
   /** Two versions of this key cannot be merged, so its replicas differ. */
   | { readonly type: "unmerged"; readonly key: string }
+  /** Another node has refused this node's value of a key, so the table has stopped here. */
+  | { readonly type: "awayTooLong"; readonly key: string }
   /** All members have accepted a loss. */
   | { readonly type: "accepted" }
   | ({ readonly type: "found"; readonly number: number } & Route)

@@ -6,6 +6,7 @@ import {
   type Contact,
   DhtMessage,
   type Entry,
+  type Horizon,
   KademliaMessage,
   MulticastMessage,
   type Range,
@@ -71,18 +72,20 @@ export function dhtCodec(limits: WireLimits): Codec<DhtMessage> {
         for (const entry of kind.value.entries) checkEntry(entry, limits);
         return;
       case "written":
+        checkTime(kind.value.retryMs);
         return kind.value.newer.forEach(checkStamp);
       case "read":
         return;
       case "compare":
-        checkTime(kind.value.discardedMs);
+        kind.value.handoff?.horizons.forEach(checkHorizon);
         kind.value.handoff?.spans.forEach(checkSpan);
         return kind.value.ranges.forEach(checkRange);
       case "compared":
-        checkTime(kind.value.table?.discardedMs);
+        checkTime(kind.value.table?.oldMs);
         kind.value.table?.complete.forEach(checkSpan);
         kind.value.table?.inherited.forEach(checkSpan);
-        for (const { parts, versions } of kind.value.differences) {
+        for (const { parts, versions, horizons } of kind.value.differences) {
+          horizons.forEach(checkHorizon);
           parts.forEach(checkRange);
           for (const { stamp } of versions) checkStamp(stamp);
         }
@@ -145,7 +148,7 @@ function checkContact(contact: Contact): void {
 
 function checkEntry(entry: Entry, { keyLengthMax, valueBytesMax, siblings, exceeded }: WireLimits): void {
   checkStamp(entry.stamp);
-  if (entry.after) checkStamp(entry.after);
+  for (const stamp of [entry.after, entry.confirmed, entry.since]) if (stamp) checkStamp(stamp);
   if (entry.key.length > keyLengthMax || entry.value.length > valueBytesMax) exceeded?.(entry);
   demand(entry.key !== "" && entry.key.length <= keyLengthMax, "a key is empty or too long");
   demand(entry.value.length <= valueBytesMax, `a value has ${entry.value.length} bytes`);
@@ -166,6 +169,11 @@ function checkTime(wallMs = 0): void {
 
 function checkSpan({ from, to }: Span): void {
   demand(from < to && to <= 2 ** identifierBits, "a span is out of range");
+}
+
+function checkHorizon(horizon: Horizon): void {
+  checkSpan(horizon);
+  checkTime(horizon.wallMs);
 }
 
 function checkRange({ after, upTo }: Range): void {

@@ -4,6 +4,7 @@ import { DhtCore, type DhtCoreOptions } from "../core/dht-core.ts";
 import type { Identifier } from "../core/identifiers.ts";
 import { placementByMembers } from "../core/placement/member-placement.ts";
 import { placementByNeighbours } from "../core/placement/ring-placement.ts";
+import { defaultKeepDeletedMs } from "../core/storage/replica.ts";
 import type { DhtMessage } from "../gen/dht.ts";
 import { type DhtOptions, isRing, optionTable, tableSettings } from "../options.ts";
 import { dhtCodec } from "./codecs.ts";
@@ -17,7 +18,7 @@ const retryIntervalMs = 250;
 
 /**
  * Starts this host's node of a table and loads its values from disk. Throws `OptionError`, `ChannelInUseError` if the name is
- * in use, and disk errors.
+ * in use, `AwayTooLongError` if the table has stopped with it in this folder, and disk errors.
  */
 export async function createDht<Value = unknown>(
   host: Host,
@@ -29,10 +30,6 @@ export async function createDht<Value = unknown>(
   const ring = isRing(members) ? members : undefined;
   if (ring) checkRing(ring, options, settings.copies);
   refuseAsync("zoneOf", settings.zoneOf);
-  if (settings.keepDeletedMs < 2 * settings.repairIntervalMs)
-    throw new OptionError(
-      `keepDeletedMs must be at least twice repairIntervalMs (${settings.repairIntervalMs}), because a node answers no calls once its last repair is older than keepDeletedMs. Raise keepDeletedMs or lower repairIntervalMs.`,
-    );
   let failed: ((error: unknown) => void) | undefined;
   const zoneOf = (id: NodeId, last: string): string => {
     try {
@@ -55,7 +52,16 @@ export async function createDht<Value = unknown>(
     hasCopies: settings.copies > 1 && !(Array.isArray(members) && members.every((id) => id === host.id)),
   });
   const canBeReplaced = !Array.isArray(members);
-  const core = new DhtCore({ ...settings, ...forCore, currentPlacement, retryIntervalMs, canBeReplaced });
+  // With tombstones for minutes, any longer restart would stop a node.
+  const { whenAwayTooLong = settings.keepDeletedMs < defaultKeepDeletedMs ? "discard" : "stop" } = options;
+  const core = new DhtCore({
+    ...settings,
+    ...forCore,
+    currentPlacement,
+    retryIntervalMs,
+    canBeReplaced,
+    whenAwayTooLong,
+  });
   await check(core.replica);
   ring?.departures.set(channel.name, (id) => core.hasLeft(id));
   failed = (error) => warnings.zoneFailed(error);

@@ -1,5 +1,5 @@
 import type { Codec } from "@coterie/host";
-import { ttlMsMax } from "../core/storage/expiry.ts";
+import { lacksExpiry, ttlMsMax } from "../core/storage/expiry.ts";
 import type { DhtMessage, Entry, KademliaMessage } from "../gen/dht.ts";
 
 export type TableMessage = DhtMessage | KademliaMessage;
@@ -18,9 +18,9 @@ export function withLocalExpiries<Message extends TableMessage>(
       const message = codec.decode(input, length);
       if (message.wallMs === undefined) return message;
       for (const entry of entriesIn(message)) {
-        if (entry.expiresAtMs === undefined) continue;
+        if (entry.expiresAtMs === undefined || lacksExpiry(entry)) continue;
         const leftMs = Math.min(entry.expiresAtMs - message.wallMs, ttlMsMax);
-        entry.expiresAtMs = Math.max(0, Math.floor(wall()) + leftMs);
+        entry.expiresAtMs = Math.max(1, Math.floor(wall()) + leftMs);
       }
       return message;
     },

@@ -11,9 +11,10 @@ import {
 } from "@coterie/host";
 import { type Chosen, guarded, journalExtent, LateAnswers, syncResult } from "@coterie/node-kit";
 import { type CompactingJournal, diskRoomOf, openCompactingJournal } from "@coterie/storage";
-import type { Content, Merge } from "../core/storage/entry.ts";
+import type { Merge } from "../core/storage/entry.ts";
+import { mergeUndeleted } from "../core/storage/merged-values.ts";
 import type { Replica } from "../core/storage/replica.ts";
-import { contentOf, contextBytesMax, join, siblingsIn } from "../core/storage/siblings.ts";
+import { contextBytesMax, mergeSiblings } from "../core/storage/siblings.ts";
 import type { TableCoreOptions } from "../core/table-core.ts";
 import { DhtRecord } from "../gen/dht.ts";
 import { type DhtOptions, laterWins } from "../options.ts";
@@ -67,7 +68,7 @@ export async function openTable<Value, Message extends TableMessage>(
   readonly journal: CompactingJournal<DhtRecord>;
   readonly forCore: ForCore;
   readonly warnings: SettingWarnings;
-  /** Closes the channel and the journal, and throws `OptionError`, if the settings do not fit the loaded replica. */
+  /** Closes the channel and the journal, and throws, if the loaded replica cannot run with these settings. */
   readonly check: (replica: Replica) => Promise<void>;
 }> {
   const limits = { keyLengthMax: settings.keyLengthMax, valueBytesMax: storedBytesMax(settings) };
@@ -151,20 +152,20 @@ function mergeOf<Value>(
   // Copied, because decoded bytes can be views of a stored value, and `merge` may change its arguments.
   const decode = (bytes: Uint8Array): Value =>
     syncResult("codec.decode", codec.decode(Uint8Array.prototype.slice.call(bytes)));
+  const mergeBytes = (later: Uint8Array, earlier: Uint8Array): Uint8Array | undefined => {
+    let merged: Uint8Array | undefined;
+    guarded("The function given as merge", () => {
+      const [one, other] = [decode(later), decode(earlier)];
+      const value = syncResult("merge", merge(one, other));
+      if (value === undefined && one !== undefined && other !== undefined)
+        throw new OptionError("merge must return the merged value, not undefined.");
+      merged = codec.encode(value).finish();
+    });
+    return merged;
+  };
+  const mergeEntries = siblings ? mergeSiblings : mergeUndeleted(mergeBytes);
   return (later, earlier) => {
-    if (!siblings && later.deleted) return later;
-    // A value that replaces a tombstone records it, because another replica may still have the deleted values.
-    if (!siblings && earlier.deleted) return { ...later, after: earlier.stamp };
-    let merged: Content | undefined;
-    if (siblings) merged = contentOf(join(siblingsIn(later), siblingsIn(earlier)));
-    else
-      guarded("The function given as merge", () => {
-        const [one, other] = [decode(later.value), decode(earlier.value)];
-        const value = syncResult("merge", merge(one, other));
-        if (value === undefined && one !== undefined && other !== undefined)
-          throw new OptionError("merge must return the merged value, not undefined.");
-        merged = { value: codec.encode(value).finish(), deleted: false };
-      });
+    const merged = mergeEntries(later, earlier);
     return merged && merged.value.length <= bytesMax ? merged : undefined;
   };
 }

@@ -1,6 +1,7 @@
 // Refuses a start whose options do not fit what the table's folder holds.
 import { type Host, OptionError } from "@coterie/host";
 import type { Replica } from "../core/storage/replica.ts";
+import { AwayTooLongError } from "../errors.ts";
 import type { WireLimits } from "./codecs.ts";
 
 const copyAdvice = "To change it, copy the values to a table with another name.";
@@ -35,10 +36,14 @@ interface StoredSettings extends WireLimits {
   readonly merges: boolean;
 }
 
-/** Throws `OptionError` if the settings do not fit the replica. Otherwise records whether the table merges. */
+/**
+ * Throws `OptionError` if the settings do not fit the replica, or the error with which the table has stopped. Otherwise records
+ * whether the table merges.
+ */
 export function checkStored(replica: Replica, settings: StoredSettings): void {
   const { name, copies, merges, keyLengthMax, valueBytesMax } = settings;
   const { state, store } = replica;
+  if (state.refusedKey !== undefined) throw new AwayTooLongError(name, state.refusedKey);
   if (state.merges === !merges)
     refuse(
       name,

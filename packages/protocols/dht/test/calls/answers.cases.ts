@@ -22,20 +22,6 @@ function returnLate(table, id) {
   table.start(id);
 }
 
-test("a node that was away too long returns no value and vouches for none, also after a restart", (t) => {
-  const table = new Table(3);
-  table.put("n1", "k", "1");
-  table.run(10);
-  t.like(ask(table, "n2", "read", { keys: ["k"] }), { entries: [{ key: "k" }], status: { stale: false } });
-  returnLate(table, "n2");
-  table.run(5_000);
-  table.start("n2");
-  t.deepEqual(ask(table, "n2", "read", { keys: ["k"] }), {
-    entries: [],
-    status: { foundedAt: 0, stale: true, quorum: 2 },
-  });
-});
-
 test("kademlia: a node that was away too long returns a value only after another node has sent it", (t) => {
   const table = new Table(3, { kind: "kademlia" });
   table.put("n1", "k", "1");

@@ -5,7 +5,7 @@ import { KademliaRebalancer } from "../../src/core/kademlia/kademlia-rebalancer.
 import { Peers } from "../../src/core/kademlia/peers.ts";
 import { Router } from "../../src/core/kademlia/router.ts";
 import { nearestFirst, RoutingTable } from "../../src/core/kademlia/routing-table.ts";
-import { entryOf, keysIn, replicaOf } from "../support/replicas.ts";
+import { entryOf, kademliaReplicaOf, keysIn } from "../support/replicas.ts";
 
 const contact = (id) => ({ id, node: `n${id}` });
 const idsOf = (contacts) => contacts.map(({ id }) => id);
@@ -100,7 +100,7 @@ test("a router keeps a node that returns while a request is open, and uses the a
 
 /** A node that was away for too long, with the searches that it has begun. */
 function returned(keys, members = 3) {
-  const replica = replicaOf(keys.map((key) => entryOf(key)));
+  const replica = kademliaReplicaOf(keys.map((key) => entryOf(key)));
   replica.updateState({ members, seenWallMs: 1 });
   const searches = [];
   const check = new DeletionCheck(replica, members, (key, done) => searches.push({ key, done }));
@@ -161,7 +161,7 @@ test("a returned node checks sixteen keys at a time, skips those that have arriv
 function holder(near, entry = entryOf("k")) {
   const id = identifierOf("k");
   const contactOf = (node) => ({ node, id: xor(id, node.charCodeAt(0)) });
-  const node = { replica: replicaOf([entry]), near, changed: "", isUnverified: false, pending: [] };
+  const node = { replica: kademliaReplicaOf([entry]), near, changed: "", isUnverified: false, pending: [] };
   node.rebalancer = new KademliaRebalancer({
     replica: node.replica,
     self: "s",
@@ -188,7 +188,7 @@ function holder(near, entry = entryOf("k")) {
 test("an owner sends an entry until the other owner has it, and again after a write, a failure or a hundred rounds", (t) => {
   const node = holder("stu");
   t.deepEqual([node.round(""), node.round(), node.round()], ["t", "t", "."]);
-  node.replica.write([entryOf("k", 2)]);
+  node.replica.copy([entryOf("k", 2)]);
   t.deepEqual([node.round(), node.round()], ["t", "."]);
   node.rebalancer.forget("u");
   t.is(node.round(), ".");
@@ -215,7 +215,7 @@ test("an entry follows nearer nodes, and is dropped only by a node far behind th
 test("a leaving node hands over what it had, and does not wait for later writes", (t) => {
   const node = holder("stu");
   t.deepEqual([node.round(), node.round(), node.round("", 1)], ["t", ".", "u"]);
-  node.replica.write([entryOf("k", 2)]);
+  node.replica.copy([entryOf("k", 2)]);
   t.deepEqual([node.round("tu", 1), node.round("", 1), keysIn(node.replica)], ["tu.", ".", []]);
   const last = holder("st");
   t.deepEqual([last.round("t", 1), last.round("t", 1), keysIn(last.replica)], ["t", ".", ["k"]]);

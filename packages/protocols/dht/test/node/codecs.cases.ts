@@ -57,7 +57,13 @@ test("an expiry is converted to the receiver's clock in every message that has e
     const [sender, receiver] = [50_000.5, 2_000.5].map((wallMs) => withLocalExpiries(codec, () => wallMs));
     const converted = (expiresAtMs) =>
       entryIn(carried(sender, around(entryOf("k", 1, { expiresAtMs })), receiver)).expiresAtMs;
-    t.deepEqual([50_100, 10, 2 * century, undefined].map(converted), [2_100, 0, 2_000 + century, undefined]);
+    t.deepEqual([50_100, 10, 0, 2 * century, undefined].map(converted), [
+      2_100,
+      1,
+      0,
+      2_000 + century,
+      undefined,
+    ]);
     const withoutClock = carried(codec, around(entryOf("k", 1, { expiresAtMs: 7 })), receiver);
     t.is(entryIn(withoutClock).expiresAtMs, 7);
   }
@@ -66,7 +72,7 @@ test("an expiry is converted to the receiver's clock in every message that has e
 test("identifiers, timestamps, contacts and names are accepted up to their limits", (t) => {
   const contact = (node = "n", length = 1) => ({ id: 0, node, address: "a".repeat(length) });
   const contacts = (count) => Array(count).fill(contact());
-  const difference = { same: false, parts: [], versions: [] };
+  const difference = { horizons: [], same: false, parts: [], versions: [] };
   const nearby = { contacts: [], unverified: false };
   const hop = { member: true, found: true };
   const ids = [2 ** 52 - 1, 2 ** 52];

@@ -69,17 +69,6 @@ test.serial("mistakes: a merge without a result fails the write, and keeps the v
     });
 });
 
-test("mistakes: a node that would be stale between two repairs does not start", async (t) => {
-  await onHost(async (host) => {
-    const options = { members, repairIntervalMs: 5_000 };
-    await t.throwsAsync(createDht(host, { ...options, keepDeletedMs: 9_999 }), {
-      instanceOf: OptionError,
-      message: /^keepDeletedMs must be at least twice repairIntervalMs/,
-    });
-    await createDht(host, { ...options, keepDeletedMs: 10_000 });
-  });
-});
-
 test.serial("mistakes: a promise from delay only warns", async (t) => {
   const warnings = warningsOf(t);
   await onHost(async (host) => {

@@ -2,11 +2,14 @@
 import test from "ava";
 import { identifierBits } from "../../src/core/identifiers.ts";
 import { RangeSet } from "../../src/core/placement/range-set.ts";
+import { differencesFrom } from "../../src/core/rebalancing/differences.ts";
 import { Rebalancer } from "../../src/core/rebalancing/rebalancer.ts";
 import { SyncedArcs } from "../../src/core/rebalancing/synced-arcs.ts";
-import { verdictOn } from "../../src/core/rebalancing/verdict.ts";
+import { combine } from "../../src/core/storage/entry.ts";
+import { mergeUndeleted } from "../../src/core/storage/merged-values.ts";
+import { contentOf, mergeSiblings, replacing } from "../../src/core/storage/siblings.ts";
 import { Table } from "../support/cores.ts";
-import { entryOf, keysIn, replicaOf } from "../support/replicas.ts";
+import { entryOf, kademliaReplicaOf, keysIn, replicaOf } from "../support/replicas.ts";
 
 const whole = new RangeSet().with(0, 0);
 const many = (name, count) => Array.from({ length: count }, (_, i) => entryOf(`${name}${i}`));
@@ -14,11 +17,10 @@ const many = (name, count) => Array.from({ length: count }, (_, i) => entryOf(`$
 /** A replica that has all values of a table founded at this time; 0 for one that is still copying. */
 function member(entries = [], foundedAt = 5, state = {}, options = {}) {
   const replica = replicaOf(entries, options);
-  replica.updateState(
-    { foundedAt, members: 3, seenWallMs: 10_000, ...state },
-    foundedAt > 0 ? whole : new RangeSet(),
-  );
-  return Object.assign(replica, { merge: options.merge });
+  replica.updateState({ foundedAt, members: 3, ...state });
+  replica.updateRanges({ complete: foundedAt > 0 ? whole : new RangeSet() });
+  const compare = (ranges) => differencesFrom(replica, ranges);
+  return Object.assign(replica, { compare });
 }
 
 /** The node s. All keys have the same owners. */
@@ -31,15 +33,14 @@ class Node {
   meanwhile = () => {};
   #answers = [];
 
-  constructor(replica, peers, owners = "sab", repairIntervalMs = 10_000) {
+  constructor(replica, peers, owners = "sab", repairIntervalMs = 10_000, whenAwayTooLong = "stop") {
     Object.assign(this, { replica, peers });
     const options = {
       repairIntervalMs,
       retryIntervalMs: 100,
-      keepDeletedMs: 1_000,
-      batchBytesMax: 1_000,
+      copies: 3,
+      whenAwayTooLong,
       handoffBytesPerSecond: 100_000,
-      merge: replica.merge,
     };
     const ask = (peer, question, _, settle) => {
       this.asked.push(`${question.$case} ${peer}`);
@@ -50,6 +51,7 @@ class Node {
     const callbacks = {
       warn: () => {},
       settled: () => this.events.push("settled"),
+      refused: (key) => this.events.push(`stops at ${key}`),
       seek: () => this.events.push("seek"),
     };
     this.rebalancer = new Rebalancer(
@@ -76,10 +78,11 @@ class Node {
   }
 
   #answer(peer, { $case, value }) {
+    const table = { foundedAt: peer.state.foundedAt, oldMs: peer.oldMs, complete: [], inherited: [] };
     if ($case === "compare")
-      return { $case: "compared", value: { ...peer.compare(value), table: peer.table } };
-    if ($case === "read") return { $case: "held", value: peer.read(value.keys) };
-    return { $case: "written", value: { full: peer.write(value.entries) === undefined } };
+      return { $case: "compared", value: { differences: peer.compare(value.ranges), table } };
+    if ($case === "read") return { $case: "held", value: { entries: peer.read(value.keys) } };
+    return { $case: "written", value: peer.copyFrom(value.copiedFrom, value.entries) };
   }
 
   /** Runs the next round to its end, and returns the pause after it. */
@@ -104,14 +107,19 @@ class Node {
   }
 }
 
+/** Moves the wall clocks of a node and its peers. */
+function passTime({ replica, peers }, ms) {
+  for (const { clock } of [replica, ...Object.values(peers)]) clock.wallMs += ms;
+}
+
 test("owners copy what each lacks, in several messages and at the given rate, and then only compare", (t) => {
   const [shared, own, theirs] = [many("c", 300), many("s", 30), many("a", 30)];
   const a = member([...shared, ...theirs, entryOf("c1", 2)]);
   const node = new Node(member([...shared, ...own]), { a }, "sa");
   node.round();
   t.deepEqual(
-    [node.replica.range(0, 0), node.replica.store.size, node.events],
-    [a.range(0, 0), 360, ["settled"]],
+    [node.replica.store.sum(0, 0), node.replica.store.size, node.events],
+    [a.store.sum(0, 0), 360, ["settled"]],
   );
   t.is(node.replica.store.get("c1").stamp.wallMs, 2);
   const { repair_bytes: bytes } = node.rebalancer.metrics();
@@ -142,8 +150,8 @@ test("one round copies all values in each direction, wherever some of them fill 
 
 test("ranges that did not fit into an answer are compared next, each for its own arc", (t) => {
   const a = member(many("a", 300));
-  const compare = ({ ranges }) => a.compare({ ranges: ranges.slice(0, 1) });
-  const node = new Node(member([], 0), { a: { compare, read: (keys) => a.read(keys) } }, "sa");
+  a.compare = (ranges) => differencesFrom(a, ranges.slice(0, 1));
+  const node = new Node(member([], 0), { a }, "sa");
   const half = 2 ** (identifierBits - 1);
   const arcs = [
     { ...node.arc, upTo: half },
@@ -204,7 +212,8 @@ test("a former owner drops its values only when all complete owners have them, a
     return [keysIn(node.replica), node.replica.complete.covers(0, 0)];
   };
   t.deepEqual([left("ab"), left("abc")], Array(2).fill([["k"], true]));
-  peers.c.updateState({ foundedAt: 5 }, whole);
+  peers.c.updateState({ foundedAt: 5 });
+  peers.c.updateRanges({ complete: whole });
   t.deepEqual(
     [left("abc", "c"), left("abc")],
     [
@@ -230,37 +239,19 @@ test("a node looks up the owners of a stray value once at a time, and hands it o
   t.deepEqual([node.events, node.replica.store.size, peers.c.store.size], [["settled"], 0, 3]);
 });
 
-test("a value that only a long-absent node has stays deleted, unless its peer cannot know that", (t) => {
-  const away = { seenWallMs: 1 };
-  const after = (own, peer) => {
-    new Node(own, { a: peer }, "sa").round();
-    return [keysIn(own).join(), keysIn(peer).join(), own.isStale];
-  };
-  const k = [entryOf("k")];
-  t.deepEqual(after(member(k, 5, away), member()), ["", "", false]);
-  t.deepEqual(after(member(), member(k, 5, away)), ["", "k", false]);
-  for (const peer of [member([], 0), member([], 9), member([], 5, away)])
-    t.deepEqual(after(member(k, 5, away), peer), ["k", "k", false]);
-  const newer = member([entryOf("k", 2)], 5, away);
-  const own = member(k);
-  after(own, newer);
-  t.is(own.store.get("k").stamp.wallMs, 2, "a later version of a known key");
-  const alone = new Node(member(k, 5, away), { a: member() }, "s");
-  alone.arc.others = [];
-  alone.round();
-  t.true(alone.replica.isStale);
-});
-
 test("an old tombstone reaches an owner that still has the value, and is dropped after that", (t) => {
   const peers = { a: member([entryOf("k")]), b: member() };
   const node = new Node(
-    member([entryOf("k", 2, { deleted: true }), entryOf("young", 9_000, { deleted: true })]),
+    member([entryOf("k", 2, { deleted: true }), entryOf("young", 9_100, { deleted: true })]),
     peers,
   );
   node.round();
+  t.deepEqual(keysIn(node.replica), ["k", "young"], "it has only just started");
+  passTime(node, 100);
+  node.round();
   t.deepEqual(
     [keysIn(node.replica), peers.a.store.get("k").deleted, keysIn(peers.b)],
-    [["young"], true, ["young"]],
+    [["young"], true, ["k", "young"]],
   );
 });
 
@@ -296,7 +287,7 @@ test("a former owner keeps a value that was written after its round began", (t) 
   const peers = { a: member(), b: member(), c: member() };
   const node = new Node(member([entryOf("k"), entryOf("old")]), peers, "abc");
   node.meanwhile = () =>
-    node.asked.includes("write a") && node.replica.write([entryOf("k", 2), entryOf("new")]);
+    node.asked.includes("write a") && node.replica.copy([entryOf("k", 2), entryOf("new")]);
   node.round();
   t.deepEqual(keysIn(node.replica), ["k", "new"]);
 });
@@ -322,20 +313,12 @@ test("a node that stops answering halfway does not count as compared", (t) => {
   t.false(node.replica.complete.covers(0, 0));
 });
 
-test("a long-absent node stays in doubt until every owner has answered", (t) => {
-  const node = new Node(member([], 5, { seenWallMs: 1 }), { a: member(), b: member() });
-  t.deepEqual(
-    ["b", ""].map((down) => Object.assign(node, { down }).round() && node.replica.isStale),
-    [true, false],
-  );
-});
-
 test("an owner that was no member for a while is compared again at once", (t) => {
   const a = member();
   const node = new Node(member(), { a }, "sa");
   node.round();
   node.rebalancer.change({ ...node.placement("s"), members: ["s"] }, node.now);
-  node.replica.write([entryOf("missed")]);
+  node.replica.copy([entryOf("missed")]);
   node.rebalancer.change(node.placement("sa"), node.now);
   node.round();
   t.deepEqual([keysIn(a), node.now < 1_000], [["missed"], true]);
@@ -351,34 +334,8 @@ test("an arc is in sync only within a synced arc, and with no new owner", (t) =>
 });
 
 const tombstone = (key, wallMs = 2) => entryOf(key, wallMs, { deleted: true, value: new Uint8Array(0) });
-const letters = (key, wallMs, text) => entryOf(key, wallMs, { value: new TextEncoder().encode(text) });
 const lettersIn = (replica, key) => new TextDecoder().decode(replica.store.get(key)?.value);
-const merge = (later, earlier) =>
-  later.deleted || earlier.deleted
-    ? later
-    : { value: Uint8Array.from(new Set([...later.value, ...earlier.value])).sort(), deleted: false };
-
-test("the verdict on an entry follows from the peer's version, and from what the peer can know", (t) => {
-  const witness = { isStale: true, isWitness: true };
-  const outdated = { ...witness, theirs: "later", isOutdated: true };
-  for (const [facts, verdict] of [
-    [{ theirs: "same" }, "keep"],
-    [{ theirs: "none" }, "give"],
-    [{ theirs: "none", isDroppable: true }, "keep"],
-    [{ theirs: "none", isStale: true }, "give"],
-    [{ theirs: "none", ...witness }, "deleted"],
-    [{ theirs: "earlier", isDroppable: true }, "give"],
-    [{ theirs: "earlier", ...witness, merges: true }, "give"],
-    [{ theirs: "later", merges: true }, "keep"],
-    [{ theirs: "later", isOwned: false }, "keep"],
-    [{ theirs: "later", isOwned: false, merges: true }, "give"],
-    [{ theirs: "later", isOwned: false, merges: true, isStale: true }, "keep"],
-    [outdated, "keep"],
-    [{ ...outdated, merges: true }, "outdated"],
-    [{ ...outdated, merges: true, isWitness: false }, "keep"],
-  ])
-    t.is(verdictOn({ isOwned: true, ...facts }), verdict, JSON.stringify(facts));
-});
+const merge = mergeUndeleted((later, earlier) => Uint8Array.from(new Set([...later, ...earlier])).sort());
 
 test("a table that has shrunk drops old tombstones, unless too few nodes remain to take calls", (t) => {
   const left = (copies, remaining, isPlanned) => {
@@ -405,22 +362,20 @@ test("a spare copy that cannot be handed over learns that its key was deleted", 
     const node = new Node(member([entryOf("k"), entryOf("kept")]), peers, owners);
     node.down = down;
     node.round();
-    for (const peer of [peers.a, peers.b]) peer.drop("k");
-    node.round();
-    t.deepEqual([keysIn(peers.a), node.replica.store.get("kept").deleted], [["kept"], false]);
+    t.deepEqual(
+      ["k", "kept"].map((key) => node.replica.store.get(key).deleted),
+      [true, false],
+    );
   }
 });
 
-test("a full owner still exchanges deletions, so its peers do not become stale and drop old tombstones", (t) => {
+test("a full owner still exchanges deletions, so its peers drop old tombstones", (t) => {
   const full = () => member([entryOf("k")], 5, {}, { bytesMax: 100 });
   const peers = { a: full(), b: full() };
   const node = new Node(member([tombstone("k"), ...many("refused", 30)]), peers);
   node.replica.clock.wallMs += 500;
   node.round();
-  t.deepEqual(
-    [node.replica.state.seenWallMs, node.replica.store.size, peers.a.store.get("k").deleted, node.events],
-    [10_500, 30, true, []],
-  );
+  t.deepEqual([node.replica.store.size, peers.a.store.get("k").deleted, node.events], [30, true, []]);
 });
 
 test("a new owner becomes complete although the other owners refuse each other's values", (t) => {
@@ -428,30 +383,6 @@ test("a new owner becomes complete although the other owners refuse each other's
   const node = new Node(member([entryOf("a"), entryOf("b")], 0), { a: full("a"), b: full("b") });
   node.round();
   t.true(node.replica.complete.covers(0, 0));
-});
-
-test("a long-absent node keeps a value that one owner still has, or whose tombstone would still exist", (t) => {
-  const peers = { a: member([entryOf("k")]), b: member([], 5, {}, { bytesMax: 0 }) };
-  const own = [entryOf("k"), entryOf("deleted"), entryOf("young", 9_500)];
-  const node = new Node(member(own, 5, { seenWallMs: 1 }), peers);
-  node.round();
-  t.deepEqual([keysIn(node.replica), node.replica.isStale], [["k", "young"], false]);
-});
-
-test("a long-absent node does not merge its old entry into a key that was written again much later", (t) => {
-  const after = ({ writtenMs = 1_000, laterMs = 9_000, table, down = "", early } = {}) => {
-    const peer = () => Object.assign(member([letters("k", laterMs, "e")], 5, {}, { merge }), { table });
-    const own = member([letters("k", writtenMs, "m")], 5, { seenWallMs: 2_000 }, { merge });
-    if (early) own.write([letters("k", 9_500, early)]);
-    const node = Object.assign(new Node(own, { a: peer(), b: peer() }, "sab", 500), { down });
-    for (let i = 0; i < 4; i++) node.round();
-    return lettersIn(own, "k");
-  };
-  t.deepEqual([after(), after({ down: "b" }), after({ writtenMs: 2_000 })], ["e", "e", "e"]);
-  t.is(after({ early: "x" }), "ex", "a write that arrives before the check");
-  t.is(after({ laterMs: 1_500 }), "em", "a deletion in between would have had its tombstone");
-  t.is(after({ table: { lossAcceptedMs: 3_000 } }), "em", "the owners went on without the entry");
-  t.is(after({ writtenMs: 2_000, down: "b" }), "em", "only the absent nodes may have had the entry");
 });
 
 test("Kademlia: a long-absent node does not merge its old entry into a key that was written again", (t) => {
@@ -470,20 +401,140 @@ test("Kademlia: a long-absent node does not merge its old entry into a key that 
   t.deepEqual([table.get("n1", "k"), lettersIn(table.core("n3").replica, "k")], ["e", "e"]);
 });
 
-test("a last contact that a wrong clock has dated in the future hides no absence", (t) => {
-  const replica = member();
+test("Kademlia: a last contact that a wrong clock has dated in the future hides no absence", (t) => {
+  const replica = kademliaReplicaOf();
   const at = (wallMs) => {
     replica.clock.wallMs = wallMs;
-    replica.expire();
+    replica.advance(0);
     return replica.isStale;
   };
   replica.updateState({ seenWallMs: 1_000_000 });
   const records = [...replica.journalParts()].flat();
   t.deepEqual([at(1_000_600), at(10_000), at(10_300), at(10_500)], [false, false, false, true]);
-  t.true(replicaOf([], {}, records).isStale, "it has stopped before its clock was corrected");
+  t.true(kademliaReplicaOf([], {}, records).isStale, "it has stopped before its clock was corrected");
 });
 
 test("an entry that cannot be merged does not keep the rest of its batch from being stored", (t) => {
   const replica = replicaOf([entryOf("k")], { merge: () => undefined });
-  t.deepEqual([replica.write([entryOf("k", 2), entryOf("l")]), keysIn(replica)], [undefined, ["k", "l"]]);
+  t.deepEqual([replica.copy([entryOf("k", 2), entryOf("l")]).full, keysIn(replica)], [true, ["k", "l"]]);
+});
+
+/** A complete replica that has dropped its tombstones up to this date. */
+function pastHorizon(wallMs, entries = [], options = {}, foundedAt = 5) {
+  const replica = member(entries, foundedAt, {}, options);
+  replica.raiseHorizons([{ from: 0, to: 2 ** identifierBits, wallMs }]);
+  return replica;
+}
+
+test("a value that an owner refuses stops its holder, unless it is a spare, fresh, expired or handed over", (t) => {
+  const after = (own, owners = "sab") => {
+    const node = new Node(own, { a: pastHorizon(50), b: pastHorizon(50), c: pastHorizon(50) }, owners);
+    node.round();
+    return [node.events.join(), keysIn(own).join(), keysIn(node.peers.a).join()];
+  };
+  const k = [entryOf("k", 50)];
+  const fresh = member();
+  fresh.copyFrom(5, k);
+  for (const owners of ["sab", "abc"]) t.deepEqual(after(member(k), owners), ["stops at k", "k", ""]);
+  t.deepEqual(after(member(k, 9)), ["stops at k", "k", ""], "a younger table has no spare copies");
+  t.deepEqual(after(member([entryOf("k", 51)])), ["settled", "k", "k"]);
+  for (const own of [
+    member(k, 0),
+    fresh,
+    member([{ ...k[0], expiresAtMs: 9_000 }]),
+    member(k, 5, { handedOverMs: 50 }),
+  ])
+    t.deepEqual(after(own), ["settled", "", ""]);
+});
+
+test("the horizon of a younger table neither refuses the values of an older one, nor passes to it", (t) => {
+  const node = new Node(member([entryOf("k")]), { a: pastHorizon(50, [], {}, 9) }, "sa");
+  node.round();
+  t.deepEqual([keysIn(node.peers.a), node.replica.horizons.spans], [["k"], []]);
+});
+
+test("a new owner is complete only with the horizon, and without a value that it has copied from a stale owner", (t) => {
+  const node = new Node(member([], 0), {
+    a: member([entryOf("deleted"), entryOf("k")]),
+    b: pastHorizon(50, [entryOf("k")]),
+  });
+  const state = () => node.round() && [keysIn(node.replica), node.replica.complete.covers(0, 0)];
+  t.deepEqual(state(), [["deleted", "k"], false]);
+  t.deepEqual(state(), [["k"], false]);
+  node.peers.a.drop("deleted");
+  t.deepEqual([state(), node.replica.horizons.at(7)], [[["k"], true], 50]);
+});
+
+test("a horizon does not pass a value that this node has no room for, also while its holder restarts", (t) => {
+  const large = (key, wallMs) => entryOf(key, wallMs, { value: new Uint8Array(500) });
+  const own = member([tombstone("d", 20), tombstone("e", 40)], 5, {}, { bytesMax: 200 });
+  const node = new Node(own, {
+    a: member([], 5, {}, { bytesMax: 200 }),
+    b: pastHorizon(35, [large("k", 30)]),
+  });
+  for (const down of ["", "b"]) {
+    passTime(Object.assign(node, { down }), 200);
+    node.round();
+    t.deepEqual([keysIn(own), own.horizons.at(7)], [["e"], 29]);
+  }
+});
+
+test("old tombstones leave their room to the values that hold them up", (t) => {
+  const node = new Node(
+    member([tombstone("d"), tombstone("e")], 5, {}, { bytesMax: 130 }),
+    { a: member([entryOf("k")]) },
+    "sa",
+  );
+  passTime(node, 200);
+  node.round();
+  t.deepEqual(keysIn(node.replica), ["k"]);
+});
+
+test("a tombstone goes only if a majority has it and finds it old, and a dead owner does not hold it up", (t) => {
+  const after = (down, peerMs) => {
+    const node = Object.assign(new Node(member([tombstone("k", 8_000)]), { a: member(), b: member() }), {
+      down,
+    });
+    node.replica.clock.wallMs += 1e9;
+    node.peers.a.clock.wallMs = node.peers.b.clock.wallMs = peerMs;
+    node.round();
+    return [keysIn(node.replica).join(), node.replica.horizons.at(7)];
+  };
+  t.deepEqual(
+    [after("b", 9_001), after("ab", 9_001), after("", 9_000)],
+    [
+      ["", 8_000],
+      ["k", 0],
+      ["k", 0],
+    ],
+  );
+});
+
+test("a former owner drops a tombstone that a majority has dropped, although it cannot hand over", (t) => {
+  const peers = { a: pastHorizon(50), b: pastHorizon(50), c: member() };
+  const node = Object.assign(new Node(member([tombstone("k")]), peers, "abc"), { down: "bc" });
+  const left = (down) => Object.assign(node, { down }).round() && keysIn(node.replica);
+  t.deepEqual([left("bc"), left("c")], [["k"], []]);
+});
+
+test("a replica takes no write that is dated half the retention time ago, or up to its horizon", (t) => {
+  const retryMs = (replica, wallMs) => replica.accept([entryOf("k", wallMs)]).retryMs;
+  t.deepEqual([retryMs(member(), 9_499), retryMs(member(), 9_500)], [9_999, undefined]);
+  t.deepEqual(
+    [retryMs(pastHorizon(20_000), 20_000), retryMs(pastHorizon(20_000), 20_001)],
+    [20_001, undefined],
+  );
+});
+
+test("a node that discards a deleted sibling gets the other siblings again, although its horizon has passed them", (t) => {
+  const options = { siblings: true, merge: mergeSiblings };
+  const sibling = (writer, wallMs) =>
+    entryOf("k", wallMs, contentOf(replacing({ seen: [] }, { writer, number: 1 }, Uint8Array.of(wallMs))));
+  const own = pastHorizon(20, [combine(sibling("a", 10), sibling("b", 30), mergeSiblings)], options);
+  const node = new Node(own, { a: pastHorizon(50, [sibling("a", 10)], options) }, "sa", 10_000, "discard");
+  for (let i = 0; i < 3; i++) node.round();
+  t.deepEqual(
+    [own.store.get("k"), own.horizons.at(7), own.complete.covers(0, 0)],
+    [sibling("a", 10), 50, true],
+  );
 });

@@ -86,7 +86,6 @@ for (const event of ["its last writes", "a loss that the others accept"])
     end?.();
     for (const id of pair) table.start(id);
     t.deepEqual(table.holders(key), pair);
-    t.true(table.core("n1").replica.isStale);
     table.cut.clear();
     table.views.clear();
     table.run(5_000);

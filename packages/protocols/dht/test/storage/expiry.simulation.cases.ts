@@ -39,6 +39,24 @@ for (const geometry of ["members", "ring", "kademlia"] as const) {
       t.deepEqual(await valuesOf(table, key, world.ids), Array(6).fill(undefined), key);
   });
 
+  test(`${geometry}: one wrong clock expires no value, and most clocks do [slow]`, async (t) => {
+    const table = await tableOf({ geometry, nodes: 5, first: 5 });
+    const { world } = table;
+    const [wrong, ...others] = await table.ask("n1", (node) => node.owners("key"));
+    // Its clock is behind when the value arrives, and ahead later.
+    world.jump(wrong!, -1_000 * hour);
+    await table.ask(others[0]!, (node) => node.put("key", "here", { ttlMs: 100 * hour }));
+    for (let i = 0; i < 2; i++) {
+      world.jump(wrong!, 1_000 * hour);
+      await world.runFor(5_000);
+      t.deepEqual(await valuesOf(table, "key", world.ids), Array(5).fill("here"));
+    }
+    for (const id of world.ids) world.jump(id, 100 * hour);
+    await world.runFor(5_000);
+    for (const id of others) t.true(world.node(id)!.metrics().bytes! <= 67, "freed without a read");
+    t.deepEqual(await valuesOf(table, "key", world.ids), Array(5).fill(undefined));
+  });
+
   test(`${geometry}: an older value does not return from a node that missed the expired one`, async (t) => {
     const table = await tableOf({ geometry, nodes: 5, first: 5 });
     const { world } = table;
@@ -56,6 +74,30 @@ for (const geometry of ["members", "ring", "kademlia"] as const) {
     t.deepEqual(await valuesOf(table, "key", world.ids), Array(5).fill(undefined));
   });
 }
+
+test("a new owner does not inherit an expiry from a node whose clock is wrong", async (t) => {
+  const table = await tableOf({ nodes: 4 });
+  const { world } = table;
+  const keys = Array.from({ length: 20 }, (_, i) => `k${i}`);
+  await table.ask("n1", (node) => Promise.all(keys.map((key) => node.put(key, 1, { ttlMs: hour }))));
+  world.jump("n3", 2 * hour);
+  table.fail("n2");
+  table.join("n4");
+  await world.runFor(10_000);
+  for (const key of keys) t.deepEqual(await valuesOf(table, key, ["n3", "n4"]), [1, 1]);
+});
+
+test("a value that only one running owner has expires, although the other one that had it is dead", async (t) => {
+  const table = await tableOf({});
+  const { world } = table;
+  world.crash("n2");
+  await table.ask("n1", (node) => node.put("key", 1, { ttlMs: 2_000 }));
+  for (const id of ["n1", "n3"]) world.crash(id);
+  await world.runFor(5_000);
+  for (const id of ["n1", "n2"]) world.start(id);
+  await world.runFor(6_000);
+  t.deepEqual(await valuesOf(table, "key", ["n1", "n2"]), [undefined, undefined]);
+});
 
 test("a later put replaces the time to live, also from a node whose clock is behind", async (t) => {
   const table = await tableOf({});
@@ -84,13 +126,10 @@ test("a stored value expires although only its writer id has the expiry", (t) =>
     }).finish(),
   );
   const replica = replicaOf();
-  replica.write([entry]);
-  t.false(replica.get("k")!.deleted);
+  replica.copy([entry]);
+  t.deepEqual(replica.seeminglyExpired(), []);
   replica.clock.wallMs = 10_001;
-  t.true(replica.get("k")!.deleted);
-  replica.clock.wallMs = 9_000;
-  replica.write([entry]);
-  t.true(replica.get("k")!.deleted, "neither the clock nor another copy brings it back");
+  t.deepEqual(replica.seeminglyExpired(), ["k"]);
 });
 
 test("an invalid ttlMs is rejected, and so is any ttlMs in a table with siblings", async (t) => {

@@ -35,7 +35,7 @@ function idleTraffic(table) {
   return count;
 }
 
-test("an old node that meets a lone pair restores no deleted key, unless tombstones go by age [slow]", (t) => {
+test("an old node that meets a lone pair restores no deleted key [slow]", (t) => {
   const returned = (keepDeletedMs) => {
     const table = new Table(6, { keepDeletedMs });
     const keys = keysOf(30);
@@ -52,8 +52,7 @@ test("an old node that meets a lone pair restores no deleted key, unless tombsto
     table.run(10_000);
     return found(table, keys).length;
   };
-  t.true(returned(20_000) > 0);
-  t.is(returned(Number.POSITIVE_INFINITY), 0);
+  t.deepEqual([20_000, Number.POSITIVE_INFINITY].map(returned), [0, 0]);
 });
 
 for (const kind of ["members", "kademlia"]) {
@@ -95,7 +94,7 @@ for (const kind of ["members", "kademlia"])
   });
 
 for (const kind of ["members", "ring", "kademlia"])
-  test(`${kind}: a node whose tombstones were dropped for room verifies its values [slow]`, (t) => {
+  test(`${kind}: a node whose tombstones were dropped for room restores no key [slow]`, (t) => {
     const table = new Table(6, { kind, ...forRoom, bytesMax: 6_400 });
     const [deleted, live] = [keysOf(10, "d"), keysOf(10, "l")];
     for (const key of [...deleted, ...live]) table.put("n1", key, "old");
@@ -114,9 +113,9 @@ for (const kind of ["members", "ring", "kademlia"])
 
 for (const [peer, own, other, kept] of [
   ["has less room", {}, { bytesMax: 600 }, [1, 1, 1]],
-  ["drops tombstones by age", {}, { keepDeletedMs: 2_000 }, [20, 20, 0]],
-  ["still keeps them by age", { bytesMax: 600 }, { bytesMax: 2 ** 20, keepDeletedMs: 1e6 }, [20, 20, 20]],
-  ["has dropped them by age too", { bytesMax: 600 }, { keepDeletedMs: 8_000 }, [1, 1, 0]],
+  ["drops tombstones by age", {}, { keepDeletedMs: 2_000 }, [0, 0, 0]],
+  ["still keeps them by age", { bytesMax: 600 }, { bytesMax: 2 ** 20, keepDeletedMs: 1e6 }, [1, 1, 1]],
+  ["has dropped them by age too", { bytesMax: 600 }, { keepDeletedMs: 8_000 }, [0, 0, 0]],
 ])
   test(`tombstones cause no lasting traffic if a peer ${peer} [slow]`, (t) => {
     const table = new Table(3, { ...forRoom, ...own });

@@ -1,9 +1,11 @@
 import test from "ava";
 import { placeAmong, RingFounding } from "../../src/core/chord/ring-founding.ts";
 import { RangeSet } from "../../src/core/placement/range-set.ts";
+import { differencesFrom } from "../../src/core/rebalancing/differences.ts";
 import { combine, isNewer } from "../../src/core/storage/entry.ts";
+import { mergeUndeleted } from "../../src/core/storage/merged-values.ts";
 import { contextOf } from "../../src/core/storage/siblings.ts";
-import { entryOf, keysIn, replicaOf } from "../support/replicas.ts";
+import { entryOf, kademliaReplicaOf, keysIn, replicaOf } from "../support/replicas.ts";
 
 const tombstone = (key, wallMs) => entryOf(key, wallMs, { deleted: true });
 const recordsOf = (replica) => replica.persist([]).flatMap(({ records }) => records);
@@ -11,8 +13,8 @@ const recordsOf = (replica) => replica.persist([]).flatMap(({ records }) => reco
 test("a replica read from its records, or from its compacted journal, equals the one that wrote them", (t) => {
   const replica = replicaOf([], { bytesMax: 2 ** 22 });
   const large = (key) => entryOf(key, 1, { value: new Uint8Array(2 ** 19) });
-  replica.write([large("a"), large("b"), large("c"), entryOf("d")]);
-  replica.updateState({ foundedAt: 5 }, new RangeSet().with(1, 9));
+  replica.copy([large("a"), large("b"), large("c"), entryOf("d")]);
+  replica.updateRanges({ complete: new RangeSet().with(1, 9) });
   for (const key of ["d", "unknown"]) replica.drop(key);
   const records = recordsOf(replica);
   t.deepEqual([records.length, replica.persist([]), replica.persist(["reply"]).length], [6, [], 1]);
@@ -21,40 +23,34 @@ test("a replica read from its records, or from its compacted journal, equals the
     parts.map(({ length }) => length),
     [3, 1],
   );
-  const all = (one) => [keysIn(one), one.store.bytes, one.range(0, 0), one.state, one.complete.spans];
+  const all = (one) => [keysIn(one), one.store.bytes, one.store.sum(0, 0), one.state, one.complete.spans];
   for (const found of [records, parts.flat()]) t.deepEqual(all(replicaOf([], {}, found)), all(replica));
 });
 
 test("a full replica refuses a batch as a whole, but stores deletions and smaller values", (t) => {
   const replica = replicaOf([], { bytesMax: 200 });
-  t.truthy(replica.write([entryOf("a"), entryOf("b")]));
-  t.is(
-    replica.write([entryOf("a", 2), entryOf("c"), { ...tombstone("b", 9_999), value: new Uint8Array() }]),
-    undefined,
+  t.false(replica.copy([entryOf("a"), entryOf("b")]).full);
+  t.true(
+    replica.copy([entryOf("a", 2), entryOf("c"), { ...tombstone("b", 9_999), value: new Uint8Array() }]).full,
   );
   t.deepEqual(
     [replica.store.get("a").stamp.wallMs, replica.store.get("b").deleted, replica.store.bytes],
     [1, true, 165],
   );
-  t.truthy(replica.write([tombstone("d", 9_999)]));
+  t.false(replica.copy([tombstone("d", 9_999)]).full);
   t.deepEqual(
-    [replica.write([entryOf("a", 3)]), replica.write([entryOf("a", 2)]).newer.length],
-    [{ newer: [] }, 1],
+    [replica.copy([entryOf("a", 3)]), replica.copy([entryOf("a", 2)]).newer.length],
+    [{ newer: [], full: false }, 1],
   );
 });
 
-test("a replica vouches for a range only if it is complete and was not away too long", (t) => {
-  const replica = replicaOf();
-  replica.updateState({ foundedAt: 5, seenWallMs: 9_000 });
-  t.deepEqual([replica.status(true), replica.status(false).foundedAt], [{ foundedAt: 5, stale: false }, 0]);
-  replica.clock.wallMs++;
-  t.deepEqual(replica.status(true), { foundedAt: 0, stale: true });
-});
-
 test("old tombstones are kept until they exceed their share, and then the older half may go", (t) => {
-  const replica = replicaOf([tombstone("c", 30), tombstone("a", 10), entryOf("v"), tombstone("y", 9_000)], {
-    bytesMax: 200 * 32,
-  });
+  const replica = kademliaReplicaOf(
+    [tombstone("c", 30), tombstone("a", 10), entryOf("v"), tombstone("y", 9_000)],
+    {
+      bytesMax: 200 * 32,
+    },
+  );
   replica.updateState({ forgottenMs: 0 });
   const droppable = () => {
     replica.limitTombstones();
@@ -63,7 +59,7 @@ test("old tombstones are kept until they exceed their share, and then the older 
       .join("");
   };
   t.is(droppable(), "");
-  replica.write([tombstone("b", 20)]);
+  replica.copy([tombstone("b", 20)]);
   t.is(droppable(), "ab");
   for (const key of "de") replica.store.put(tombstone(key, 1));
   t.is(droppable(), "abde");
@@ -71,13 +67,12 @@ test("old tombstones are kept until they exceed their share, and then the older 
 
 test("a difference lists up to 128 versions, else parts, and an answer ends after about a thousand versions", (t) => {
   const replica = replicaOf(Array.from({ length: 128 }, (_, i) => entryOf(`${i}`)));
-  const compare = (count) =>
-    replica.compare({ ranges: Array(count).fill({ after: 0, upTo: 0, sum: 1 }) }).differences;
+  const compare = (count) => differencesFrom(replica, Array(count).fill({ after: 0, upTo: 0, sum: 1 }));
   t.deepEqual(
     compare(9).map(({ versions }) => versions.length),
     Array(8).fill(128),
   );
-  replica.write([entryOf("one more")]);
+  replica.copy([entryOf("one more")]);
   const [{ parts, versions }] = compare(1);
   t.deepEqual(
     [
@@ -90,17 +85,16 @@ test("a difference lists up to 128 versions, else parts, and an answer ends afte
 });
 
 test("merging gives the same version in any order, and a new one only for a new value", (t) => {
-  const union = (later, earlier) => ({
-    deleted: false,
-    value: Uint8Array.from(new Set([...later.value, ...earlier.value])).sort(),
-  });
-  const version = (wallMs, bytes, more) => entryOf("k", wallMs, { value: Uint8Array.from(bytes), ...more });
+  const union = mergeUndeleted((later, earlier) => Uint8Array.from(new Set([...later, ...earlier])).sort());
+  const version = (wallMs, bytes, more) =>
+    entryOf("k", wallMs, { value: Uint8Array.from(bytes), since: entryOf("k", wallMs).stamp, ...more });
   const merged = (one, other) => {
     t.deepEqual(combine(one, other, union), combine(other, one, union));
     return combine(one, other, union);
   };
-  const [first, second] = [version(1, [1]), version(2, [1, 2])];
+  const [first, second] = [version(1, [1]), version(2, [1, 2], { since: entryOf("k").stamp })];
   t.is(merged(first, second), second);
+  t.like(merged(first, version(2, [1, 2])), { value: second.value, since: first.stamp });
   const [both, others] = [merged(first, version(2, [2])), merged(version(1, [3]), version(2, [2]))];
   t.like(both, { value: Uint8Array.of(1, 2), stamp: { wallMs: 2, logical: 0 } });
   t.not(both.stamp.writer, others.stamp.writer);
@@ -172,12 +166,12 @@ test("with Infinity, the memory of old tombstones may fill the free room, and at
   ]) {
     const options = { bytesMax: 6_400, keepDeletedMs: Number.POSITIVE_INFINITY, repairIntervalMs: 100 };
     const keyOf = (i) => String.fromCharCode(i);
-    const replica = replicaOf([], options);
-    replica.trackDiscarded();
-    for (let i = 0; i < fitting; i++) replica.write([tombstone(keyOf(i), 1 + i)]);
-    for (let i = 0; i < values; i++) t.truthy(replica.write([entryOf(keyOf(100 + i))]));
+    const replica = kademliaReplicaOf([], options);
+    replica.updateState({ forgottenMs: 0 });
+    for (let i = 0; i < fitting; i++) replica.copy([tombstone(keyOf(i), 1 + i)]);
+    for (let i = 0; i < values; i++) t.false(replica.copy([entryOf(keyOf(100 + i))]).full);
     // This one is not yet four rounds old.
-    replica.write([tombstone("€", 9_600)]);
+    replica.copy([tombstone("€", 9_600)]);
     t.false(replica.limitTombstones());
     replica.clock.wallMs++;
     t.deepEqual([replica.limitTombstones(), replica.limitTombstones()], [true, false]);

@@ -23,6 +23,8 @@ export class Table {
   /** Pairs of nodes whose messages are lost, as `a>b`. */
   cut = new Set();
   settled = new Set();
+  /** How far each node's wall clock is ahead. */
+  skews = new Map();
   /** The members that a node sees, if they differ from `members`. */
   views = new Map();
 
@@ -44,7 +46,7 @@ export class Table {
     const epoch = (this.#epochs.get(id) ?? 0) + 1;
     this.#epochs.set(id, epoch);
     this.#disks.set(id, [...records]);
-    const wall = () => 1_000_000 + this.now;
+    const wall = () => 1_000_000 + this.now + (this.skews.get(id) ?? 0);
     const stamps = records.flatMap(({ kind }) => (kind.$case === "entry" ? [kind.value.stamp] : []));
     const wallMs = Math.max(0, ...stamps.map((stamp) => stamp.wallMs + 1));
     const common = {
@@ -58,6 +60,7 @@ export class Table {
       batchBytesMax: 4_000,
       bytesMax: 2 ** 20,
       keepDeletedMs: 100_000,
+      whenAwayTooLong: "discard",
       requestTimeoutMs: 50,
       repairIntervalMs: 4_000,
       retryIntervalMs: 250,
@@ -237,6 +240,13 @@ export class Table {
   holders(key) {
     return [...this.#cores].flatMap(([id, { replica }]) =>
       replica.store.get(key)?.deleted === false ? [id] : [],
+    );
+  }
+
+  /** The nodes that have stopped with `AwayTooLongError`. */
+  get stopped() {
+    return [...this.#cores].flatMap(([id, { replica }]) =>
+      replica.state.refusedKey === undefined ? [] : id,
     );
   }
 

@@ -3,19 +3,18 @@ import type { NodeId } from "@coterie/host";
 import { deleteOldest, Fifo } from "@coterie/node-kit";
 import type { Entry, Stamp } from "../../gen/dht.ts";
 import { identifierOf } from "../identifiers.ts";
-import { type Content, isNewer, laterOf, type Merge, stampOf } from "../storage/entry.ts";
+import { type Content, isNewer, laterOf, stampOf } from "../storage/entry.ts";
 import type { TableCoreOptions, TableEffect } from "../table-core.ts";
 import { KeyWrites } from "./key-writes.ts";
-import { QuorumCall } from "./quorum-call.ts";
+import { type CallRules, QuorumCall } from "./quorum-call.ts";
 import { type LinkRate, WriteBacklog } from "./write-backlog.ts";
 
 export interface ClientCallsOptions
-  extends Pick<TableCoreOptions, "clock" | "writer" | "wall" | "keepDeletedMs"> {
+  extends CallRules,
+    Pick<TableCoreOptions, "clock" | "writer" | "keepDeletedMs"> {
   /** Pause before replicas are asked again. */
   readonly pauseMs: number;
   readonly tell: (effect: TableEffect) => void;
-  readonly merge?: Merge | undefined;
-  readonly mergeAnySize?: Merge | undefined;
   readonly linkRate?: LinkRate | undefined;
 }
 
@@ -72,7 +71,7 @@ export class ClientCalls {
     timeoutMs: number = Number.POSITIVE_INFINITY,
   ): QuorumCall {
     const about = { number: this.number(), id: identifierOf(key), key, ...(entry && { entry }) };
-    const call = new QuorumCall(about, needed, width, this.#options.merge, this.#options.mergeAnySize);
+    const call = new QuorumCall(about, needed, width, this.#options);
     call.timeoutMs = timeoutMs;
     call.deadline = now + timeoutMs;
     this.#calls.set(call.number, call);
@@ -93,7 +92,9 @@ export class ClientCalls {
       [this.#clock, this.#writer] = [createHybridClock(this.#options), this.#newWriter()];
     const { wallMs, logical } = this.#clock.now();
     const stamp = { wallMs, logical, writer: this.#writer };
-    return entryOf(key, content, isNewer(stamp, follows) ? stamp : this.#after(follows!));
+    const entry = entryOf(key, content, isNewer(stamp, follows) ? stamp : this.#after(follows!));
+    if (this.#options.merge && !this.#options.siblings && !entry.deleted) entry.since = entry.stamp;
+    return entry;
   }
 
   /** The timestamp that directly follows another. It leaves the clock alone, so a wrong date stays with its key. */
@@ -127,6 +128,17 @@ export class ClientCalls {
         call,
         this.entry(key, { ...entry, after: entry.deleted ? entry.after : follows, follows }),
       );
+    else writes.again(call, this.#inOrder(call, follows, writes));
+    return true;
+  }
+
+  /** Prepares to repeat a write that replicas have found too old. Returns false if a later call has superseded it. */
+  redate(call: QuorumCall): boolean {
+    const { entry, key, number, retryMs } = call;
+    const writes = this.#writes.get(key)!;
+    const follows = laterOf({ wallMs: retryMs!, logical: 0, writer: "" }, writes.boundOf(number))!;
+    if (this.#options.merge) writes.again(call, this.entry(key, { ...entry!, follows }));
+    else if (writes.acknowledged > number) return false;
     else writes.again(call, this.#inOrder(call, follows, writes));
     return true;
   }
@@ -176,6 +188,10 @@ export class ClientCalls {
   }
 }
 
-function entryOf(key: string, { value, deleted, after, expiresAtMs }: Content, stamp: Stamp): Entry {
-  return { key, value, deleted, stamp, after, expiresAtMs };
+function entryOf(
+  key: string,
+  { value, deleted, after, confirmed, expiresAtMs }: Content,
+  stamp: Stamp,
+): Entry {
+  return { key, value, deleted, stamp, after, confirmed, since: undefined, expiresAtMs };
 }

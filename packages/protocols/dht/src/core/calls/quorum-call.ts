@@ -2,11 +2,23 @@ import type { NodeId } from "@coterie/host";
 import type { Entry, ReplicaStatus, Stamp } from "../../gen/dht.ts";
 import type { Identifier } from "../identifiers.ts";
 import { combine, compareStamps, laterOf, type Merge, stampOf } from "../storage/entry.ts";
+import { expiryOf, lacksExpiry, tombstoneOf } from "../storage/expiry.ts";
+import { type TableKind, unknownSince } from "../storage/unknown-writes.ts";
+
+export interface CallRules extends TableKind {
+  /** Like `merge`, for the replies to a read. The result may be too large to be stored. */
+  readonly mergeAnySize?: Merge | undefined;
+  readonly wall: () => number;
+}
 
 interface Answer {
   readonly foundedAt: number;
   readonly entry?: Entry | undefined;
   readonly newer?: Stamp | undefined;
+  /** For a read: the replica's horizon at the key, its wall clock, and the time that its value has left by that clock. */
+  readonly horizonMs?: number | undefined;
+  readonly wallMs?: number | undefined;
+  readonly leftMs?: number | undefined;
 }
 
 /** After this many pauses, the nodes whose replies count are asked again too, because their quorum may have fallen. */
@@ -29,9 +41,15 @@ export class QuorumCall {
   deadline: number = Number.POSITIVE_INFINITY;
   /** The result of a lookup, if one was needed. Used until all of these nodes have been asked. */
   holders: readonly NodeId[] | undefined;
-  readonly #merge: Merge | undefined;
-  readonly #mergeAnySize: Merge | undefined;
-  readonly #answers = new Map<NodeId, Answer>();
+  /** The earliest date with which a replica would take the write, of those that have found it too old. */
+  retryMs: number | undefined;
+  readonly #rules: CallRules;
+  readonly #replies = new Map<NodeId, Answer>();
+  /** The replies without those whose values another replica would refuse. */
+  #answers = this.#replies;
+  /** Whether a reply has a value that expires. */
+  #expires = false;
+  readonly #outdatedAt = new Set<NodeId>();
   readonly #waiting = new Set<NodeId>();
   readonly #asked = new Set<NodeId>();
   readonly #full = new Set<NodeId>();
@@ -44,8 +62,7 @@ export class QuorumCall {
     about: { readonly number: number; readonly id: Identifier; readonly key: string; readonly entry?: Entry },
     needed: number,
     width: number,
-    merge?: Merge,
-    mergeAnySize: Merge | undefined = merge,
+    rules: CallRules,
   ) {
     this.number = about.number;
     this.id = about.id;
@@ -53,8 +70,7 @@ export class QuorumCall {
     this.entry = about.entry;
     this.needed = needed;
     this.width = width;
-    this.#merge = merge;
-    this.#mergeAnySize = mergeAnySize;
+    this.#rules = rules;
   }
 
   get asked(): readonly NodeId[] {
@@ -73,7 +89,7 @@ export class QuorumCall {
   next(candidates: readonly NodeId[], replacesFull = true): readonly NodeId[] {
     const missing = this.width - this.sure.length - this.#waiting.size - (replacesFull ? 0 : this.#full.size);
     const fresh = candidates.filter((node) => !this.#waiting.has(node) && !this.#tried.has(node));
-    const chosen = fresh.slice(0, Math.max(0, missing));
+    const chosen = this.#expiry === "disputed" ? fresh : fresh.slice(0, Math.max(0, missing));
     for (const node of chosen) {
       this.#waiting.add(node);
       this.#tried.add(node);
@@ -98,9 +114,44 @@ export class QuorumCall {
     this.#full.add(node);
   }
 
-  answered(node: NodeId, status: ReplicaStatus | undefined, said: Omit<Answer, "foundedAt">): void {
+  /** A replica has found the write too old. */
+  outdated(node: NodeId, retryMs: number): void {
     this.#waiting.delete(node);
-    this.#answers.set(node, { ...said, foundedAt: status?.foundedAt ?? 0 });
+    this.#outdatedAt.add(node);
+    this.retryMs = Math.min(retryMs, this.retryMs ?? retryMs);
+  }
+
+  /** Whether the write can reach a quorum only with a later date. */
+  get isOutdated(): boolean {
+    const { size } = this.#outdatedAt;
+    return size > 0 && (!this.isWaiting || size > this.width - this.needed);
+  }
+
+  answered(node: NodeId, status: ReplicaStatus | undefined, said: Pick<Answer, "entry" | "newer">): void {
+    const { foundedAt = 0, horizonMs, wallMs } = status ?? {};
+    this.#waiting.delete(node);
+    if (this.entry) return void this.#replies.set(node, { ...said, foundedAt });
+    const expiry = said.entry && expiryOf(said.entry);
+    const leftMs = expiry === undefined || lacksExpiry(said.entry!) ? undefined : expiry - this.#rules.wall();
+    this.#expires ||= expiry !== undefined;
+    this.#replies.set(node, { ...said, foundedAt, horizonMs, wallMs, leftMs });
+    this.#answers = this.#withoutRefused();
+  }
+
+  #withoutRefused(): Map<NodeId, Answer> {
+    const all = [...this.#replies.values()];
+    if (all.length < 2 || !all.some(({ horizonMs }) => horizonMs)) return this.#replies;
+    // The horizons of a younger table say nothing about the values of an older one.
+    const oldest = Math.min(...all.map(({ foundedAt }) => foundedAt || Number.POSITIVE_INFINITY));
+    const isRefused = (entry: Entry): boolean =>
+      all.some(
+        ({ foundedAt, horizonMs, entry: held }) =>
+          foundedAt === oldest &&
+          horizonMs &&
+          !isSame(held, entry) &&
+          unknownSince(this.#rules, held, entry) <= horizonMs,
+      );
+    return new Map([...this.#replies].filter(([, { entry }]) => !entry || !isRefused(entry)));
   }
 
   /**
@@ -114,31 +165,58 @@ export class QuorumCall {
   }
 
   get isEnough(): boolean {
-    return this.sure.length >= this.needed;
+    return this.sure.length >= this.needed && this.#expiry !== "disputed";
+  }
+
+  /**
+   * Whether the value that a read has found has expired. One clock may be wrong, so that needs a quorum. Replicas that lack the
+   * value count once all were asked, if none objects and their clocks are no earlier than the expiry.
+   */
+  get #expiry(): "no" | "expired" | "disputed" {
+    const latest = this.#expires ? this.#latest(undefined) : undefined;
+    if (latest === undefined || expiryOf(latest) === undefined) return "no";
+    const holders = [...this.#answers.values()].filter(
+      ({ entry, leftMs }) => leftMs !== undefined && isSame(entry, latest),
+    );
+    const expired = holders.filter(({ leftMs }) => leftMs! <= 0);
+    const objections = holders.length - expired.length;
+    if (objections >= this.needed || (objections > 0 && expired.length === 0)) return "no";
+    if (expired.length >= this.needed) return "expired";
+    if (objections > 0 || this.#pauses === 0) return "disputed";
+    const agrees = ({ wallMs }: Answer): boolean =>
+      wallMs === undefined || expired.every((one) => (one.wallMs ?? 0) + one.leftMs! <= wallMs);
+    const others = this.sure.map((node) => this.#answers.get(node)!).filter((one) => !expired.includes(one));
+    return expired.length + others.filter(agrees).length >= this.needed ? "expired" : "disputed";
   }
 
   /** The newest or merged entry of all replies, including those of replicas that are still copying. */
   get found(): Entry | undefined {
-    return this.#combined(this.#mergeAnySize);
+    return this.#combined(this.#rules.mergeAnySize ?? this.#rules.merge);
   }
 
   /** The entry for read repair. It leaves out replies that would make it too large to be stored. */
   get repair(): Entry | undefined {
-    return this.#combined(this.#merge);
+    return this.#combined(this.#rules.merge);
   }
 
   #combined(merge: Merge | undefined): Entry | undefined {
+    const latest = this.#latest(merge);
+    return latest && this.#expiry === "expired" ? tombstoneOf(latest) : latest;
+  }
+
+  #latest(merge: Merge | undefined): Entry | undefined {
     let found: Entry | undefined;
-    for (const { entry } of this.#answers.values())
-      if (entry) found = found ? (combine(found, entry, merge) ?? found) : entry;
+    for (const { entry, leftMs = 0 } of this.#answers.values()) {
+      // Of equal versions, read repair needs one that has not expired.
+      if (found === undefined || (leftMs > 0 && isSame(entry, found))) found = entry;
+      else if (entry) found = combine(found, entry, merge) ?? found;
+    }
     return found;
   }
 
   /** The nodes that have exactly this version, or none if `entry` is undefined. */
   agreed(entry: Entry | undefined): readonly NodeId[] {
-    const has = (other: Entry | undefined): boolean =>
-      entry && other ? compareStamps(stampOf(entry), stampOf(other)) === 0 : entry === other;
-    return [...this.#answers].filter(([, answer]) => has(answer.entry)).map(([node]) => node);
+    return [...this.#answers].filter(([, answer]) => isSame(entry, answer.entry)).map(([node]) => node);
   }
 
   /**
@@ -155,10 +233,17 @@ export class QuorumCall {
 
   /** Repeats the write with a later timestamp. */
   again(entry: Entry): void {
-    this.#isSecondRound = true;
+    // An attempt without a quorum may not have met the entry that overtakes it.
+    this.#isSecondRound ||= this.isEnough;
+    this.retryMs = undefined;
+    this.#outdatedAt.clear();
     this.entry = entry;
-    this.#answers.clear();
+    this.#replies.clear();
     this.#waiting.clear();
     this.#tried.clear();
   }
+}
+
+function isSame(one: Entry | undefined, other: Entry | undefined): boolean {
+  return one && other ? compareStamps(stampOf(one), stampOf(other)) === 0 : one === other;
 }

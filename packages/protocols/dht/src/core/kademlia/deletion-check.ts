@@ -1,5 +1,5 @@
 import { majority } from "../placement/member-placement.ts";
-import type { Replica } from "../storage/replica.ts";
+import type { KademliaReplica } from "./kademlia-replica.ts";
 import type { Search } from "./search.ts";
 
 /** Maximum number of keys that are checked at a time. */
@@ -11,7 +11,7 @@ const none: Set<string> = new Set();
  * been asked, its value is neither returned to readers nor sent to other nodes.
  */
 export class DeletionCheck {
-  readonly #replica: Replica;
+  readonly #replica: KademliaReplica;
   readonly #copies: number;
   /** Asks the nodes nearest to a key for their entries. */
   readonly #search: (key: string, done: (search: Search) => void) => void;
@@ -22,7 +22,7 @@ export class DeletionCheck {
   #isAsking = false;
 
   constructor(
-    replica: Replica,
+    replica: KademliaReplica,
     copies: number,
     search: (key: string, done: (search: Search) => void) => void,
   ) {
@@ -82,7 +82,7 @@ export class DeletionCheck {
     const found = [...answers.values()].flatMap(({ said }) => said.entry ?? []);
     const own = this.#replica.ownPart(key);
     const witnesses = near.filter(({ unverified }) => !unverified).length;
-    const isStored = this.#replica.write(found) !== undefined;
+    const isStored = !this.#replica.copy(found).full;
     const isDeleted = found.length === 0 && witnesses > 0;
     // The key may have been deleted and written again. But a node that was away too may share a write that the others lack.
     const isOutdated = own && isStored && found.some(({ stamp }) => this.#replica.mayBeDeleted(own, stamp));

@@ -1,14 +1,15 @@
 import type { Effect, NodeId } from "@coterie/host";
-import type { Contact, DhtRecord, Entry, KademliaMessage, Nearby } from "../../gen/dht.ts";
+import type { Contact, DhtRecord, Entries, KademliaMessage, Nearby } from "../../gen/dht.ts";
 import { ClientCalls } from "../calls/client-calls.ts";
+import { ExpiryChecks } from "../calls/expiry-checks.ts";
 import type { QuorumCall } from "../calls/quorum-call.ts";
 import { identifierOf } from "../identifiers.ts";
 import { majority } from "../placement/member-placement.ts";
 import type { Content } from "../storage/entry.ts";
-import { Replica } from "../storage/replica.ts";
 import type { TableCore, TableCoreOptions, TableEffect } from "../table-core.ts";
 import { DeletionCheck } from "./deletion-check.ts";
 import { KademliaRebalancer } from "./kademlia-rebalancer.ts";
+import { KademliaReplica } from "./kademlia-replica.ts";
 import { type Peer, Peers } from "./peers.ts";
 import { type Answer, type Kind, type Question, Router, type RouterOptions } from "./router.ts";
 import { nearestFirst } from "./routing-table.ts";
@@ -26,7 +27,7 @@ type KademliaEffect = Effect<KademliaMessage, DhtRecord, TableEffect>;
 /** Pause before replicas are asked again. */
 const pauseMs = 100;
 /** A Kademlia node cannot know whether it has all values, so its answer always counts as complete. */
-const status = { foundedAt: 1, stale: false };
+const status = { foundedAt: 1 };
 
 /** For this many rounds after it began with an empty disk, a node may still be waiting for its values. */
 const newForRounds = 60;
@@ -35,7 +36,7 @@ const trackingBytes = 300;
 
 /** A node of a Kademlia table: stores values and runs its callers' reads and writes. */
 export class KademliaCore implements TableCore<KademliaMessage> {
-  readonly replica: Replica;
+  readonly replica: KademliaReplica;
   readonly #options: KademliaCoreOptions;
   readonly #self: Contact;
   readonly #router: Router;
@@ -44,6 +45,7 @@ export class KademliaCore implements TableCore<KademliaMessage> {
   readonly #rebalancer: KademliaRebalancer;
   readonly #deletionCheck: DeletionCheck;
   readonly #calls: ClientCalls;
+  readonly #expiries: ExpiryChecks;
   /** Lookups with a waiting caller. */
   readonly #lookups: Set<number> = new Set();
   readonly #peers: Peers;
@@ -65,7 +67,8 @@ export class KademliaCore implements TableCore<KademliaMessage> {
     this.#hasRestarted = options.found.length > 0;
     this.#self = { id: identifierOf(self), node: self, address };
     this.#hasJoined = options.isFirst;
-    this.replica = new Replica({ ...options, trackingBytes }, options.found);
+    this.replica = new KademliaReplica({ ...options, trackingBytes }, options.found);
+    this.#expiries = new ExpiryChecks(this.replica, this);
     const { forgottenMs, seenWallMs } = this.replica.state;
     if (forgottenMs === undefined)
       this.replica.updateState({ forgottenMs: Math.max(0, Math.floor(seenWallMs - keepDeletedMs)) });
@@ -97,7 +100,7 @@ export class KademliaCore implements TableCore<KademliaMessage> {
       changed: () => this.#router.table.changed(),
       isUnverified: (key) => this.#deletionCheck.has(key),
       give: (to, entries, done) =>
-        this.#give(to, entries, (answer) => {
+        this.#give(to, { entries: [...entries], copiedFrom: 0 }, (answer) => {
           const written = answer?.$case === "stored" ? answer.value : undefined;
           done(written !== undefined && (!written.full || !!written.unmerged), written?.unmerged?.keys);
         }),
@@ -120,15 +123,16 @@ export class KademliaCore implements TableCore<KademliaMessage> {
   }
 
   get deadline(): number {
-    return Math.min(this.#nextRoundAt, this.#router.deadline, this.#calls.deadline);
+    return Math.min(this.#nextRoundAt, this.#router.deadline, this.#calls.deadline, this.#expiries.deadline);
   }
 
   advance(now: number): void {
     this.#router.now = now;
     this.#startedAt ??= now;
-    this.replica.expire();
+    this.replica.advance(now);
     this.#router.advance();
     this.#calls.advance(now);
+    this.#expiries.advance(now);
     if (now >= this.#nextRoundAt) this.#startRound();
   }
 
@@ -266,6 +270,7 @@ export class KademliaCore implements TableCore<KademliaMessage> {
   call(key: string, content: Content | undefined, now: number, timeoutMs?: number): QuorumCall {
     const entry = content && this.#calls.entry(key, content);
     const { copies } = this.#options;
+    this.replica.advance(now);
     this.#router.now = now;
     const call = this.#calls.begin(key, entry, this.#needed, entry ? copies : 2 * copies, now, timeoutMs);
     this.#whenJoined(
@@ -341,12 +346,13 @@ export class KademliaCore implements TableCore<KademliaMessage> {
       if (entry) call.answered(node, undefined, { entry });
     }
     if (!call.isEnough) return this.#again(call);
+    this.#expiries.done(call);
     this.#calls.finish(call, "done");
     const { repair } = call;
     if (repair === undefined) return;
     const agreed = call.agreed(repair);
     for (const contact of search.nearest.slice(0, copies))
-      if (!agreed.includes(contact.node)) this.#give(contact, [repair], () => {});
+      if (!agreed.includes(contact.node)) this.#give(contact, { entries: [repair], copiedFrom: 0 }, () => {});
   }
 
   #store(call: QuorumCall, nearest: readonly Contact[]): void {
@@ -368,7 +374,7 @@ export class KademliaCore implements TableCore<KademliaMessage> {
       for (const node of call.next(contacts.map((one) => one.node))) {
         const rank = contacts.findIndex((one) => one.node === node);
         const end = rank < call.width ? this.#rebalancer.writing(node, entry) : undefined;
-        this.#give(contacts[rank]!, [entry], (answer) => {
+        this.#give(contacts[rank]!, { entries: [entry] }, (answer) => {
           end?.(answer?.$case === "stored" && !answer.value.full);
           // Ignore replies to the write's first attempt, which had an earlier timestamp.
           if (call.entry !== entry) return;
@@ -391,21 +397,18 @@ export class KademliaCore implements TableCore<KademliaMessage> {
     this.#pause(() => this.#continue(call));
   }
 
-  #give(to: Contact, entries: readonly Entry[], settle: (answer: Answer | undefined) => void): void {
-    const end = this.#calls.backlog.add(to.node, entries, this.#router.now);
-    this.#router.ask(
-      to,
-      { $case: "store", value: { entries: [...entries], status: undefined } },
-      (answer) => {
-        end();
-        settle(answer);
-      },
-    );
+  #give(to: Contact, write: Omit<Entries, "status">, settle: (answer: Answer | undefined) => void): void {
+    const end = this.#calls.backlog.add(to.node, write.entries, this.#router.now);
+    this.#router.ask(to, { $case: "store", value: { ...write, status: undefined } }, (answer) => {
+      end();
+      settle(answer);
+    });
   }
 
   // --- Messages ------------------------------------------------------------------------------------------------------
 
   receive(from: NodeId, { number, address, kind, createdMs, leaving }: KademliaMessage, now: number): void {
+    this.replica.advance(now);
     this.#notePeer(from, { createdMs, leaving });
     this.addContact(from, address, now);
     if (kind?.$case === "nearby" || kind?.$case === "stored") this.#router.answered(from, number, kind);
@@ -434,8 +437,9 @@ export class KademliaCore implements TableCore<KademliaMessage> {
     }
     if (this.replica.isDiskFull)
       return this.#send(to, number, { $case: "stored", value: { newer: [], full: true, status } });
-    const written = this.replica.accept(question.value.entries);
-    if (!written.full) for (const { key } of question.value.entries) this.#deletionCheck.verified(key);
+    const { entries, copiedFrom } = question.value;
+    const written = copiedFrom === undefined ? this.replica.accept(entries) : this.replica.copy(entries);
+    if (!written.full) for (const { key } of entries) this.#deletionCheck.verified(key);
     const value = { ...written, status };
     // A write is acknowledged once it is on disk.
     const reply = this.#message(to, number, { $case: "stored", value });

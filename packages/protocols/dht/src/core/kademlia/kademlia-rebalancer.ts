@@ -3,10 +3,10 @@ import type { Contact, Entry } from "../../gen/dht.ts";
 import { type Identifier, identifierBits, xor } from "../identifiers.ts";
 import { TransferWindow } from "../rebalancing/transfer-window.ts";
 import { batches } from "../storage/entry.ts";
-import type { Replica } from "../storage/replica.ts";
+import type { KademliaReplica } from "./kademlia-replica.ts";
 
 export interface KademliaRebalancerParts {
-  readonly replica: Replica;
+  readonly replica: KademliaReplica;
   readonly self: NodeId;
   readonly copies: number;
   readonly batchBytesMax: number;

@@ -3,7 +3,7 @@ import type { TableStatus } from "../../gen/dht.ts";
 import { majority, type Placement } from "../placement/member-placement.ts";
 import type { Replica } from "../storage/replica.ts";
 
-/** Number of nodes on a ring of which a node remembers that they have left. */
+/** Number of nodes of which a node remembers that they are lost, or have left its ring. */
 const leftMax = 64;
 
 /**
@@ -46,6 +46,16 @@ export class Roster {
     return this.isInDoubt && this.nodes.length - this.absent.length < this.#replica.state.members;
   }
 
+  /** The nodes that were replaced, while some owner may still wait for their copies. */
+  get lost(): readonly NodeId[] {
+    return this.#replica.state.lost?.nodes ?? [];
+  }
+
+  /** Whether so many nodes have failed together that they may have acknowledged a write by themselves. */
+  get missesQuorum(): boolean {
+    return this.lost.length > 0 || this.absent.length >= majority(this.#replica.state.members);
+  }
+
   /** Whether all other nodes have left, although some are still listed as members. */
   get isLast(): boolean {
     const { members, self } = this.#placement;
@@ -57,12 +67,6 @@ export class Roster {
   tolerates(silent: number): boolean {
     const missing = this.absent.length + silent;
     return missing === 0 || (missing < this.#replica.state.members && 2 * missing < this.nodes.length);
-  }
-
-  /** Whether this member may see no holder of a key, while a peer sees more of the table. */
-  seesLessThan(peer: TableStatus): boolean {
-    const { arcs, members } = this.#placement;
-    return arcs.length > 0 && this.isInDoubt && !peer.inDoubt && peer.rosterSize > members.length;
   }
 
   change(placement: Placement): void {
@@ -92,8 +96,21 @@ export class Roster {
     this.#store(this.#placement.members);
   }
 
+  /** Forgets the absent nodes, whose values have been copied. `isOver`: no owner waits for further copies. */
+  replace(isOver: boolean): void {
+    const { members } = this.#placement;
+    const all = isOver || !this.missesQuorum ? [] : [...new Set([...this.lost, ...this.absent])];
+    this.#storeLost(all.filter((node) => !members.includes(node)).slice(0, leftMax));
+    this.reset();
+  }
+
+  #storeLost(nodes: NodeId[]): void {
+    if (nodes.join() !== this.lost.join()) this.#replica.updateState({ lost: { nodes } });
+  }
+
   /** Forgets the absent nodes, which will not return. */
   acceptLoss(): void {
+    this.#storeLost([]);
     this.reset();
     this.#lowerQuorum();
   }

@@ -1,8 +1,8 @@
 import { murmur3 } from "@coterie/hashing";
-import type { Entry, Span, Stamp } from "../../gen/dht.ts";
+import type { Entry, Span } from "../../gen/dht.ts";
 import { type Identifier, identifierBits, identifierOf, straight, xor } from "../identifiers.ts";
 import { bytesOf, compareStamps, isNewer, memoryOf, stampOf } from "./entry.ts";
-import { expiryOf } from "./expiry.ts";
+import { addsExpiry, expiryOf, lacksExpiry } from "./expiry.ts";
 
 /** An entry with its position on the circle. */
 export interface StoredEntry {
@@ -12,9 +12,6 @@ export interface StoredEntry {
   readonly order: number;
   readonly sum: number;
 }
-
-/** Entries that a comparison leaves out. */
-export type Omitted = Pick<WeakSet<Entry>, "has">;
 
 const slots = 4_096;
 const slotWidth = 2 ** identifierBits / slots;
@@ -29,7 +26,7 @@ export class EntryStore {
   readonly #byKey = new Map<string, StoredEntry>();
   readonly #slots: (Set<StoredEntry> | undefined)[] = new Array(slots);
   readonly #sums = new Float64Array(slots);
-  /** When each value with a time to live expires, by key. */
+  /** The keys of values that expire, with the monotonic time of that expiry. It is `Infinity` unless the replica sets it. */
   readonly expiries: Map<string, number> = new Map();
   /** The order of the last entry that was added. */
   order = 0;
@@ -60,21 +57,26 @@ export class EntryStore {
     return this.#byKey.get(key)?.entry;
   }
 
+  find(key: string): StoredEntry | undefined {
+    return this.#byKey.get(key);
+  }
+
   /** The insertion order of an entry, if exactly this version is stored. */
   orderOf(entry: Entry): number | undefined {
     const kept = this.#byKey.get(entry.key);
     return kept && compareStamps(stampOf(kept.entry), stampOf(entry)) === 0 ? kept.order : undefined;
   }
 
-  /** Stores the entry if it is newer than the stored one. */
+  /** Stores the entry if it is newer than the stored one, or has the expiry which that one lacks. */
   put(entry: Entry): boolean {
     const before = this.#byKey.get(entry.key);
-    if (!isNewer(stampOf(entry), before && stampOf(before.entry))) return false;
+    if (before && !isNewer(stampOf(entry), stampOf(before.entry)) && !addsExpiry(entry, before.entry))
+      return false;
     if (before) this.#take(before);
     // The map keeps the first string with this key, so an equal one would take the memory again.
     if (before) entry.key = before.entry.key;
     const id = before?.id ?? identifierOf(entry.key);
-    const kept = { entry, id, order: ++this.order, sum: sumOf(entry.key, stampOf(entry)) };
+    const kept = { entry, id, order: ++this.order, sum: sumOf(entry) };
     this.#byKey.set(entry.key, kept);
     const slot = slotOf(id);
     this.#slots[slot] ??= new Set();
@@ -88,8 +90,7 @@ export class EntryStore {
       if (stampOf(entry).wallMs < (this.#oldestTombstoneMs ?? 0))
         this.#oldestTombstoneMs = stampOf(entry).wallMs;
     }
-    const expiry = expiryOf(entry);
-    if (expiry !== undefined) this.expiries.set(entry.key, expiry);
+    if (expiryOf(entry) !== undefined) this.expiries.set(entry.key, Number.POSITIVE_INFINITY);
     return true;
   }
 
@@ -134,23 +135,19 @@ export class EntryStore {
   }
 
   /** The number of entries in (after, upTo], and the checksum of their versions. */
-  sum(
-    after: Identifier,
-    upTo: Identifier,
-    omitted?: Omitted,
-  ): { readonly count: number; readonly sum: number } {
+  sum(after: Identifier, upTo: Identifier): { readonly count: number; readonly sum: number } {
     let [count, sum] = [0, 0];
     for (const { from, to } of straight(after, upTo))
       for (let slot = slotOf(from), last = slotOf(to - 1); slot <= last; slot++) {
         const entries = this.#slots[slot];
         if (entries === undefined) continue;
-        if (!omitted && from <= slot * slotWidth && to >= (slot + 1) * slotWidth) {
+        if (from <= slot * slotWidth && to >= (slot + 1) * slotWidth) {
           count += entries.size;
           sum = xor(sum, this.#sums[slot]!);
           continue;
         }
         for (const kept of entries)
-          if (kept.id >= from && kept.id < to && !omitted?.has(kept.entry)) {
+          if (kept.id >= from && kept.id < to) {
             count++;
             sum = xor(sum, kept.sum);
           }
@@ -165,8 +162,12 @@ function slotOf(id: Identifier): number {
 
 const half = 2 ** 26;
 
-/** A 52-bit hash of a version. */
-function sumOf(key: string, { wallMs, logical, writer }: Stamp): number {
-  const text = `${key}\0${wallMs}.${logical}.${writer}`;
+function sumOf(entry: Entry): number {
+  const { wallMs, logical, writer } = stampOf(entry);
+  return checksumOf(`${entry.key}\0${wallMs}.${logical}.${writer}${lacksExpiry(entry) ? "\0" : ""}`);
+}
+
+/** A 52-bit hash. */
+export function checksumOf(text: string): number {
   return (murmur3.string!(text, 1) % half) * half + (murmur3.string!(text, 2) % half);
 }

@@ -25,7 +25,7 @@ export function stampOf(entry: Entry): Stamp {
 
 /** An entry without key and timestamp. */
 export type Content = Pick<Entry, "value" | "deleted"> &
-  Partial<Pick<Entry, "after" | "expiresAtMs">> & {
+  Partial<Pick<Entry, "after" | "confirmed" | "since" | "expiresAtMs">> & {
     /** The timestamp of the version that the writer has read. The write gets a later one. */
     readonly follows?: Stamp | undefined;
   };
@@ -41,19 +41,29 @@ export function combine(before: Entry, entry: Entry, merge: Merge | undefined): 
   const order = compareStamps(stampOf(entry), stampOf(before));
   const last = order > 0 ? entry : before;
   if (merge === undefined || order === 0) return last;
-  if (isGone(before, entry)) return entry;
-  if (isGone(entry, before)) return before;
   const merged = merge(last, order > 0 ? before : entry);
   if (merged === undefined) return undefined;
-  if (merged === last && last.deleted) return last;
-  const { value, deleted } = merged;
-  // The merged value may equal one of the two although its bytes differ, because parts may be in another order.
-  const itself = areEqual(value, last.value) ? merged : merge(last, last);
-  const after = [before.after, entry.after, merged.after].reduce(laterOf);
-  const isNews = after !== undefined && isNewer(after, last.after);
-  if (itself && !isNews && deleted === last.deleted && areEqual(value, itself.value)) return last;
-  const digest = digestOf(value) + (after ? `.${after.wallMs}.${after.logical}` : "");
-  return { ...last, value, deleted, after, stamp: mergedStamp(stampOf(last), digest) };
+  const { value, deleted, after, confirmed, since } = merged;
+  const result = { ...last, value, deleted, after, confirmed, since };
+  const history = historyOf(result);
+  if (history === historyOf(last)) {
+    // The merged value may equal one of the two although its bytes differ, because parts may be in another order.
+    const itself = areEqual(value, last.value) ? merged : merge(last, last);
+    if (itself && areEqual(value, itself.value)) return last;
+  }
+  result.stamp = mergedStamp(stampOf(last), digestOf(value, history));
+  return result;
+}
+
+/** With `merge`, the timestamp of the key's last deletion that an entry knows of. */
+export function deletionOf({ deleted, after, stamp }: Entry): Stamp | undefined {
+  return after ?? (deleted ? stamp : undefined);
+}
+
+/** Everything besides its value that decides how an entry is merged. */
+function historyOf(entry: Entry): string {
+  const textOf = (stamp?: Stamp): string => (stamp ? `${stamp.wallMs}.${stamp.logical}.${stamp.writer}` : "");
+  return `${entry.deleted} ${textOf(deletionOf(entry))} ${textOf(entry.confirmed)} ${textOf(entry.since)}`;
 }
 
 /**
@@ -68,17 +78,14 @@ function mergedStamp({ wallMs, logical, writer }: Stamp, digest: string): Stamp 
   return { wallMs, logical, writer: [first, "!", merges, ".", digest].join("") };
 }
 
-/** Whether the first version was deleted before the second was written. */
-function isGone({ stamp }: Pick<Entry, "stamp">, { after }: Entry): boolean {
-  return after !== undefined && (stamp === undefined || compareStamps(stamp, after) <= 0);
-}
-
 function areEqual(one: Uint8Array, other: Uint8Array): boolean {
   return one.length === other.length && one.every((byte, i) => byte === other[i]);
 }
 
-function digestOf(value: Uint8Array): string {
-  return [1, 2, 3, 4].map((seed) => murmur3.bytes(value, seed).toString(36)).join(".");
+function digestOf(value: Uint8Array, history: string): string {
+  return [1, 2, 3, 4]
+    .map((seed) => murmur3.bytes(value, murmur3.string!(history, seed)).toString(36))
+    .join(".");
 }
 
 export function bytesOf({ key, value }: Entry): number {
@@ -86,9 +93,9 @@ export function bytesOf({ key, value }: Entry): number {
 }
 
 /** An upper estimate of the memory that a stored tombstone takes, as measured on Node 24. A character can take two bytes. */
-export function memoryOf({ key, value, stamp, after }: Entry): number {
+export function memoryOf({ key, value, stamp, after, confirmed }: Entry): number {
   const valueBytes = value.length > 0 ? value.length + 250 : 0;
-  return 450 + 2 * key.length + stamp!.writer.length + valueBytes + (after ? 150 : 0);
+  return 450 + 2 * key.length + stamp!.writer.length + valueBytes + (after ? 150 : 0) + (confirmed ? 150 : 0);
 }
 
 /** Splits entries into batches of limited size, with at least one entry each. */

@@ -17,6 +17,10 @@ export class FailedWrites {
   /** The highest number of a write that was forgotten for lack of room. */
   forgotten = 0;
 
+  get isEmpty(): boolean {
+    return this.#writes.size === 0 && this.forgotten === 0;
+  }
+
   add(key: string, { writer, number }: Dot, seen: readonly Dot[]): void {
     const id = `${writer} ${key}`;
     if (number < (this.#writes.get(id)?.number ?? 0)) return;

@@ -1,5 +1,5 @@
-import { type Dot, type Sibling, Siblings } from "../../gen/dht.ts";
-import type { Content } from "./entry.ts";
+import { type Dot, type Entry, type Sibling, Siblings, type WriterIds } from "../../gen/dht.ts";
+import { type Content, type Merge, stampOf } from "./entry.ts";
 import { FailedWrites } from "./failed-writes.ts";
 
 // Dotted version vectors: Preguiça and others, "Dotted Version Vectors" (2010).
@@ -12,8 +12,9 @@ const seenMax = 256;
 /** Upper bound of the size of an entry's context, which contains the names of `seenMax` writers. */
 export const contextBytesMax: number = 2 ** 16;
 
-const isLeft = ({ values }: Siblings, { writer, number }: Dot): boolean =>
-  values.some((value) => value.writer === writer && value.number === number);
+const isSame = (one: Dot, other: Dot): boolean => one.writer === other.writer && one.number === other.number;
+
+const isLeft = ({ values }: Siblings, dot: Dot): boolean => values.some((value) => isSame(value, dot));
 
 export function seenIn({ seen }: Pick<Siblings, "seen">): Seen {
   return new Map(seen.map(({ writer, number }) => [writer, number]));
@@ -36,6 +37,23 @@ export function join(one: Siblings, other: Siblings): Siblings {
     seen: [...seen].map(([writer, number]) => ({ writer, number })).sort(byWriter),
     values: values.toSorted((a, b) => a.number - b.number || byWriter(a, b)),
   };
+}
+
+/** Merges two entries. Each sibling keeps the date of its write, or the later one if that write was repeated. */
+export const mergeSiblings: Merge = (later, earlier) => {
+  const [one, other] = [datedSiblingsIn(later), datedSiblingsIn(earlier)];
+  const { seen, values } = join(one, other);
+  const dated = values.map((value) => {
+    const wallMs = Math.max(value.wallMs!, other.values.find((twin) => isSame(twin, value))?.wallMs ?? 0);
+    return { ...value, wallMs: wallMs === stampOf(later).wallMs ? undefined : wallMs };
+  });
+  return contentOf({ seen, values: dated });
+};
+
+export function datedSiblingsIn(entry: Entry): Siblings {
+  const siblings = siblingsIn(entry);
+  for (const value of siblings.values) value.wallMs ??= stampOf(entry).wallMs;
+  return siblings;
 }
 
 /** The context that a writer must pass to replace all these values. */
@@ -115,7 +133,7 @@ export function mayUse(uses: Uses, number: number, hasConflict = false): boolean
 export class Dots {
   readonly failed: FailedWrites = new FailedWrites();
   readonly #node: string;
-  readonly #start: string;
+  #start: string;
   readonly #writes: Map<string, Writes> = new Map();
   /** The last number by writer id and key, in two generations. */
   #recent: Map<string, number> = new Map();
@@ -128,6 +146,17 @@ export class Dots {
   constructor(node: string, epoch: number, opening = 0) {
     this.#node = node;
     this.#start = opening > 0 ? `${epoch}-${opening}` : `${epoch}`;
+  }
+
+  /** The ids with which the next start can go on. Undefined if a write has failed or is open, which that start would not know. */
+  get resumable(): WriterIds | undefined {
+    const isClean = this.#since > 0 && this.#writes.size === 0 && this.failed.isEmpty;
+    return isClean ? { start: this.#start, since: this.#since } : undefined;
+  }
+
+  /** Goes on with the ids of the last start, so that restarts do not lengthen the vectors. */
+  resume({ start, since }: WriterIds): void {
+    if (this.#since === 0) [this.#start, this.#since] = [start, since];
   }
 
   /** Call before a write reads the current entry. */

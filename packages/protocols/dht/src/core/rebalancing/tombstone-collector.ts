@@ -1,0 +1,198 @@
+import type { NodeId } from "@coterie/host";
+import type { Horizon } from "../../gen/dht.ts";
+import { isUpTo, straight } from "../identifiers.ts";
+import { type Arc, majority } from "../placement/member-placement.ts";
+import { RangeSet } from "../placement/range-set.ts";
+import { stampOf } from "../storage/entry.ts";
+import type { RangeReplica } from "../storage/range-replica.ts";
+import type { ArcComparison, Round } from "./round.ts";
+
+/** After all nodes have stopped for long, one that had missed deletions has this much time to return. */
+const heldMsMax = 3_600_000;
+
+/** An owner has a write that this node could not store. */
+interface Lack {
+  readonly peer: NodeId;
+  readonly arc: Arc;
+  readonly wallMs: number;
+  /** When this node last saw that, by its wall clock. */
+  readonly seenMs: number;
+}
+
+/** Drops old tombstones, and moves the horizons that take their place. INTERNALS.md has the rules. */
+export class TombstoneCollector {
+  readonly #replica: RangeReplica;
+  /** The store's order at several times of this run, by the wall clock. */
+  #marks: { readonly order: number; readonly wallMs: number }[] = [];
+  /** Outlasts a round, because a horizon must not pass such a write while its holder restarts. */
+  #lacks: readonly Lack[] = [];
+
+  constructor(replica: RangeReplica) {
+    this.#replica = replica;
+    this.#heldOrder();
+  }
+
+  /** Takes over the horizons of this table's nodes, as far as this node has their values. */
+  adoptHorizons(round: Round): void {
+    const replica = this.#replica;
+    let { horizons } = replica;
+    for (const of of round.comparisons)
+      for (const [peer, spans] of of.isOwned ? of.horizons : []) {
+        if (round.unreachable.has(peer) || round.tables.get(peer)!.foundedAt !== replica.state.foundedAt)
+          continue;
+        horizons = horizons.raised(spans, (of.lackedMs.get(peer) ?? Number.POSITIVE_INFINITY) - 1);
+      }
+    if (horizons !== replica.horizons) replica.updateRanges({ horizons });
+  }
+
+  /** Call at the end of each round. Returns whether it has dropped tombstones for room. */
+  collect(round: Round, mayDrop: boolean): boolean {
+    const replica = this.#replica;
+    const heldOrder = this.#heldOrder();
+    this.#noteLacks(round);
+    this.#ageCopies(round);
+    if (!mayDrop) return false;
+    const agreed = round.comparisons.flatMap((of) => {
+      const oldMs = this.#agreedOldMs(round, of);
+      return oldMs === undefined ? [] : { of, oldMs, limitMs: Math.min(oldMs, this.#lackedMs(of) - 1) };
+    });
+    if (agreed.length > 0) replica.agreedOldMs = Math.max(...agreed.map(({ oldMs }) => oldMs));
+    this.#endConversion(round, agreed, heldOrder !== undefined);
+    const ownMs = replica.keepsForRoom ? (replica.excessUntilMs() ?? 0) : round.oldMs;
+    const limits = agreed.map(({ of, limitMs }) => ({ arc: of.arc, limitMs: Math.min(limitMs, ownMs) }));
+    const hasRisen = this.#drop(round, limits, heldOrder ?? 0);
+    // A majority refuses these keys' values without this node, which may not own them or may lack room.
+    for (const [entry, count] of round.droppedBy)
+      if (count >= majority(replica.state.members) && replica.store.get(entry.key) === entry)
+        replica.drop(entry.key);
+    return hasRisen && replica.keepsForRoom;
+  }
+
+  /** With one copy, a stand-in keeps its tombstones for the lost holder while it has room. That node may never return. */
+  limitStandIn(round: Round, arcs: readonly Arc[]): void {
+    const replica = this.#replica;
+    const excessMs = arcs.length > 0 ? replica.excessUntilMs() : undefined;
+    if (excessMs === undefined) return;
+    for (const { after, upTo } of arcs)
+      for (const { entry, order } of replica.store.within(after, upTo))
+        if (entry.deleted && order <= round.order && stampOf(entry).wallMs <= excessMs)
+          replica.drop(entry.key);
+  }
+
+  /** Drops the tombstones up to each arc's limit or horizon. Returns whether a horizon has risen. */
+  #drop(round: Round, limits: readonly { arc: Arc; limitMs: number }[], heldOrder: number): boolean {
+    const replica = this.#replica;
+    const { store, horizons } = replica;
+    const { oldestTombstoneMs } = store;
+    const raised: Horizon[] = [];
+    const keys = [];
+    for (const { arc, limitMs } of limits) {
+      if (oldestTombstoneMs > Math.max(limitMs, horizons.latestMs)) continue;
+      let latestMs = 0;
+      for (const { entry, id, order } of store.within(arc.after, arc.upTo)) {
+        // An owner that was compared before the tombstone arrived may still have the value.
+        if (!entry.deleted || order > round.order) continue;
+        const { wallMs } = stampOf(entry);
+        const isDue = wallMs <= limitMs && order <= heldOrder;
+        if (isDue) latestMs = Math.max(latestMs, wallMs);
+        if (isDue || wallMs <= horizons.at(id)) keys.push(entry.key);
+      }
+      if (latestMs > 0) raised.push(...spansOf(arc, latestMs));
+    }
+    // The journal has the horizon first, so that a crash cannot lose both.
+    replica.raiseHorizons(raised);
+    for (const key of keys) replica.drop(key);
+    return replica.horizons !== horizons;
+  }
+
+  /** The other owners that are complete in this table, and have exchanged deletions with this node. */
+  #syncedOwners(round: Round, { arc, compared }: ArcComparison): readonly NodeId[] {
+    const { foundedAt } = this.#replica.state;
+    return round
+      .otherOwners(arc)
+      .filter((node) => compared.get(node) === foundedAt && !round.unreachable.has(node));
+  }
+
+  /** The date up to which a majority of complete owners found tombstones old, before they were compared. */
+  #agreedOldMs(round: Round, of: ArcComparison): number | undefined {
+    const { complete, state } = this.#replica;
+    if (!of.isOwned || !complete.covers(of.arc.after, of.arc.upTo)) return undefined;
+    const others = this.#syncedOwners(round, of).map((node) => round.tables.get(node)!);
+    const dates = [round, ...others.filter(({ inDoubt }) => !inDoubt)].map(({ oldMs }) => oldMs);
+    return dates.sort((a, b) => b - a)[majority(Math.max(1, state.members)) - 1];
+  }
+
+  /** The order of the last entry that this run has had for long enough. Undefined early in the run. */
+  #heldOrder(): number | undefined {
+    const { store, options, keptMs } = this.#replica;
+    const [wallMs, heldMs] = [options.wall(), Math.min(heldMsMax, keptMs / 10)];
+    // The clock may have been set back.
+    const marks = this.#marks.map(({ order, wallMs: then }) => ({ order, wallMs: Math.min(then, wallMs) }));
+    // Besides the latest mark, about eight are enough.
+    if (marks.length > 1 && wallMs - marks.at(-2)!.wallMs < heldMs / 8) marks.pop();
+    marks.push({ order: store.order, wallMs });
+    const held = marks.findLastIndex((mark) => wallMs - mark.wallMs >= heldMs);
+    this.#marks = marks.slice(Math.max(0, held));
+    return marks[held]?.order;
+  }
+
+  #noteLacks(round: Round): void {
+    const { options, keptMs } = this.#replica;
+    const seenMs = options.wall();
+    const owned = round.comparisons.filter(({ isOwned }) => isOwned);
+    const isCurrent = (lack: Lack): boolean =>
+      Math.abs(seenMs - lack.seenMs) < keptMs &&
+      !owned.some((of) => overlap(of.arc, lack.arc) && round.said(of, [lack.peer]).length > 0);
+    const found = owned.flatMap(({ arc, lackedMs }) =>
+      [...lackedMs].flatMap(([peer, wallMs]) =>
+        arc.owners.includes(peer) ? { peer, arc, wallMs, seenMs } : [],
+      ),
+    );
+    this.#lacks = [...this.#lacks.filter(isCurrent), ...found];
+  }
+
+  #lackedMs({ arc, lackedMs }: ArcComparison): number {
+    const earlier = this.#lacks.filter((lack) => overlap(lack.arc, arc)).map(({ wallMs }) => wallMs);
+    return Math.min(...lackedMs.values(), ...earlier);
+  }
+
+  /** A copy is no longer fresh once all owners have compared it. */
+  #ageCopies(round: Round): void {
+    const { freshCopies, store, state } = this.#replica;
+    if (freshCopies.size === 0) return;
+    const shared = round.comparisons
+      .filter((of) => round.hasReachedOwners(of, state.members))
+      .reduce((all, { arc }) => all.with(arc.after, arc.upTo), new RangeSet());
+    for (const key of freshCopies) {
+      const { id, order } = store.find(key)!;
+      if (order <= round.order && shared.has(id)) freshCopies.delete(key);
+    }
+  }
+
+  /** The first horizon of a converted folder is like a tombstone in each arc. It need not wait once all owners have replied. */
+  #endConversion(
+    round: Round,
+    agreed: readonly { of: ArcComparison; limitMs: number }[],
+    isHeld: boolean,
+  ): void {
+    const replica = this.#replica;
+    const { conversion } = replica.state;
+    if (conversion === undefined || agreed.length === 0) return;
+    const { horizonMs } = conversion;
+    const due = agreed.filter(
+      ({ of }) => isHeld || this.#syncedOwners(round, of).length + 1 >= replica.state.members,
+    );
+    replica.raiseHorizons(due.flatMap(({ of, limitMs }) => spansOf(of.arc, Math.min(limitMs, horizonMs))));
+    const done = due.filter(({ of }) => this.#lackedMs(of) > horizonMs);
+    if (done.length === round.placement.arcs.length) replica.updateState({ conversion: undefined });
+    else if (isHeld && conversion.contactMs !== undefined) replica.updateState({ conversion: { horizonMs } });
+  }
+}
+
+function spansOf({ after, upTo }: Arc, wallMs: number): Horizon[] {
+  return straight(after, upTo).map((span) => ({ ...span, wallMs }));
+}
+
+function overlap(one: Arc, other: Arc): boolean {
+  return isUpTo(one.upTo, other.after, other.upTo) || isUpTo(other.upTo, one.after, one.upTo);
+}

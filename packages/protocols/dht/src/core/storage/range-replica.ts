@@ -1,0 +1,162 @@
+import type { DhtRecord, Entry, Horizon } from "../../gen/dht.ts";
+import { type Identifier, identifierOf } from "../identifiers.ts";
+import { RangeSet } from "../placement/range-set.ts";
+import { stampOf } from "./entry.ts";
+import type { StoredEntry } from "./entry-store.ts";
+import { hasExpired } from "./expiry.ts";
+import { Horizons } from "./horizons.ts";
+import { type Outcome, Replica, type ReplicaOptions } from "./replica.ts";
+import { unknownSince } from "./unknown-writes.ts";
+
+interface Ranges {
+  /** The ranges for which this node has all values. */
+  readonly complete: RangeSet;
+  /** The ranges for which it has the values of a complete copy, but does not answer. */
+  readonly inherited: RangeSet;
+  /** Incomplete ranges in which it may have acknowledged writes, for example as a stand-in or in a younger table. */
+  readonly served: RangeSet;
+  readonly horizons: Horizons;
+}
+
+/** The replica of a node that owns ranges of keys. It knows in which of them it has all values, and up to which date. */
+export class RangeReplica extends Replica implements Ranges {
+  complete: RangeSet;
+  inherited: RangeSet;
+  served: RangeSet;
+  horizons: Horizons;
+  /** The `oldMs` of a majority of owners in the last round, which bounds the writes that a slow clock takes. */
+  agreedOldMs = 0;
+  /** The keys of values that were copied since their last round with all owners. Their source still has them. */
+  readonly freshCopies: Set<string> = new Set();
+  /** The date of the earliest write that a copy has added. Each round resets it. */
+  earliestCopyMs: number = Number.POSITIVE_INFINITY;
+
+  constructor(options: ReplicaOptions, found: readonly DhtRecord[]) {
+    super(options, found);
+    const { complete, inherited, served, horizons } = this.state;
+    this.complete = new RangeSet(complete);
+    this.inherited = new RangeSet(inherited?.spans);
+    this.served = new RangeSet(served?.spans);
+    this.horizons = new Horizons(horizons?.spans);
+  }
+
+  /** The complete and the inherited ranges. */
+  get held(): RangeSet {
+    return this.complete.union(this.inherited.spans);
+  }
+
+  /** Tombstones go in rounds, so they stay for at least two. */
+  override get keptMs(): number {
+    return Math.max(super.keptMs, 2 * this.options.repairIntervalMs);
+  }
+
+  updateRanges(change: Partial<Ranges>): void {
+    Object.assign(this, change);
+    this.updateState({
+      complete: [...this.complete.spans],
+      inherited: { spans: [...this.inherited.spans] },
+      served: { spans: [...this.served.spans] },
+      horizons: { spans: [...this.horizons.spans] },
+    });
+  }
+
+  raiseHorizons(added: readonly Horizon[], limitMs?: number): void {
+    const horizons = this.horizons.raised(added, limitMs);
+    if (horizons !== this.horizons) this.updateRanges({ horizons });
+  }
+
+  /** Call before this node drops a value of a range, so that it no longer claims to have all of them. */
+  withdraw(after: Identifier, upTo: Identifier): void {
+    this.updateRanges({
+      complete: this.complete.without(after, upTo),
+      inherited: this.inherited.without(after, upTo),
+      served: this.served.union(this.held.within(after, upTo)),
+      horizons: this.horizons.without(after, upTo),
+    });
+  }
+
+  /** Call before the entries of a range are dropped, because its owners have them. */
+  release(after: Identifier, upTo: Identifier): void {
+    const { complete, inherited, served, horizons } = this;
+    if ([complete, inherited, served, horizons].every((ranges) => ranges.within(after, upTo).length === 0))
+      return;
+    this.updateRanges({
+      complete: complete.without(after, upTo),
+      inherited: inherited.without(after, upTo),
+      served: served.without(after, upTo),
+      horizons: horizons.without(after, upTo),
+    });
+  }
+
+  /** Records that other nodes have taken over the entries that this node still has. */
+  recordHandover(): void {
+    let handedOverMs: number | undefined;
+    for (const { entry } of this.store.values())
+      handedOverMs = Math.max(handedOverMs ?? 0, entry.stamp!.wallMs);
+    if (handedOverMs !== this.state.handedOverMs) this.updateState({ handedOverMs });
+  }
+
+  /** Whether this node has an entry for the key that it has not handed over. The new holder may have changed the others. */
+  hasSinceHandover(key: string): boolean {
+    const entry = this.store.get(key);
+    return entry !== undefined && entry.stamp!.wallMs > (this.state.handedOverMs ?? Number.NEGATIVE_INFINITY);
+  }
+
+  /** Whether a value may be the last copy of an acknowledged write. */
+  mayBeLastCopy({ entry, id }: StoredEntry): boolean {
+    const hasServed = this.complete.has(id) || this.inherited.has(id) || this.served.has(id);
+    const isSpare = !hasServed || this.freshCopies.has(entry.key) || !this.hasSinceHandover(entry.key);
+    return !isSpare && !hasExpired(entry, this.options.wall());
+  }
+
+  /** A younger table has not seen the values of an older one, so its horizons say nothing about them. */
+  horizonAt(key: string, foundedAt = 0): number {
+    const isOlder = foundedAt > 0 && foundedAt < this.state.foundedAt;
+    return isOlder || this.horizons.latestMs === 0 ? 0 : this.horizons.at(identifierOf(key));
+  }
+
+  /**
+   * Refuses a write that is dated more than half of `keptMs` ago. So each acknowledged write is on a majority long before any
+   * round can raise a horizon beyond it.
+   */
+  override accept(entries: readonly Entry[]): Outcome {
+    const oldMs = Math.max(this.oldMs, this.agreedOldMs);
+    for (const entry of entries) {
+      const { wallMs } = stampOf(entry);
+      const horizonMs = wallMs <= this.horizons.latestMs ? this.horizonAt(entry.key) : 0;
+      if (wallMs > horizonMs && (oldMs === 0 || wallMs > oldMs + this.keptMs / 2)) continue;
+      return { newer: [], full: false, retryMs: Math.max(horizonMs + 1, Math.ceil(oldMs + this.keptMs)) };
+    }
+    for (const { key } of entries) this.freshCopies.delete(key);
+    return super.accept(entries);
+  }
+
+  /** Stores copies from the table with this founding date. Refuses values that may have been deleted before the horizon. */
+  copyFrom(foundedAt: number, entries: readonly Entry[], extraBytes = 0): Outcome {
+    const { store, freshCopies } = this;
+    const taken = [];
+    const keys = [];
+    for (const entry of entries) {
+      const [held, horizonMs] = [store.get(entry.key), this.horizonAt(entry.key, foundedAt)];
+      const sinceMs = unknownSince(this.options, held, entry);
+      if (horizonMs > 0 && sinceMs <= horizonMs) keys.push(entry.key);
+      else if (held || !entry.deleted || stampOf(entry).wallMs > horizonMs)
+        taken.push({ entry, held, sinceMs });
+    }
+    const outcome = this.copy(
+      taken.map(({ entry }) => entry),
+      extraBytes,
+    );
+    for (const { entry, held, sinceMs } of taken) {
+      if (entry.deleted || store.get(entry.key) === held) continue;
+      this.earliestCopyMs = Math.min(this.earliestCopyMs, sinceMs);
+      if (held?.deleted !== false || !this.options.merge) freshCopies.add(entry.key);
+    }
+    return keys.length > 0 ? { ...outcome, refused: { keys } } : outcome;
+  }
+
+  override drop(key: string): void {
+    this.freshCopies.delete(key);
+    super.drop(key);
+  }
+}

@@ -1,0 +1,160 @@
+// Nodes that return after tombstones were dropped, and owners that fail together.
+import { World } from "@coterie/simulation";
+import test from "ava";
+import { AwayTooLongError, createDht } from "../../src/index.ts";
+
+const day = 86_400_000;
+const keys = Array.from({ length: 12 }, (_, i) => `k${i}`);
+const union = (one, other) => [...new Set([...one, ...other])].sort();
+const kinds = { plain: {}, merge: { merge: union }, siblings: { siblings: true } };
+
+/** A table whose members are the running nodes. All keys have the item "old". */
+async function tableOf(nodes, options = {}) {
+  const down = new Set();
+  const start = (host, ids) =>
+    createDht(host, {
+      members: () => ids.filter((id) => !down.has(id)),
+      repairIntervalMs: 1_000,
+      ...options,
+    });
+  const world = new World({ seed: 1, nodes, start });
+  const each = (id, act) => world.call(id, (table) => Promise.all(keys.map((key) => act(table, key))));
+  const get = (table, key) =>
+    table.get(key, { timeoutMs: 500 }).then(
+      ({ values }) => values.flat().join() || "missing",
+      ({ code }) => code,
+    );
+  await world.runFor(2_000);
+  await each("n1", (table, key) => table.put(key, ["old"]));
+  await world.runFor(1_500);
+  return {
+    world,
+    each,
+    read: async (id) => [...new Set(await each(id, get))].sort().join(" "),
+    stop(...ids) {
+      for (const id of ids) down.add(id) && world.crash(id);
+      return world.runFor(2_000);
+    },
+    start(...ids) {
+      for (const id of ids) down.delete(id) && world.start(id);
+      return world.runFor(3_000);
+    },
+    async passDays(days) {
+      for (const id of world.ids) world.jump(id, days * day);
+      await world.runFor(2_500);
+    },
+  };
+}
+
+for (const [kind, chosen] of Object.entries(kinds))
+  test(`${kind}: a node that has missed deletions for eleven days stops, until it may discard [slow]`, async (t) => {
+    const options = { ...chosen };
+    const { world, each, read, stop, start, passDays } = await tableOf(4, options);
+    await stop("n4");
+    await each("n1", (table, key) => table.delete(key));
+    await world.runFor(1_500);
+    await passDays(11);
+    t.is(world.node("n1").metrics().entries, 0);
+    await each("n2", (table, key) => table.put(key, ["new"]));
+    if (kind === "plain") await each("n1", (table, key) => key !== "k0" && table.delete(key));
+    if (kind === "plain") await world.runFor(1_500).then(() => passDays(11));
+    const expected = kind === "plain" ? "missing new" : "new";
+    await start("n4");
+    t.deepEqual([await read("n1"), await read("n4"), world.failures], [expected, "DHT_AWAY_TOO_LONG", []]);
+    t.regex(world.warnings.at(-1).text, /whenAwayTooLong: "discard"/);
+    await world.call("n4", (table) => table.close());
+    const reopen = () =>
+      world.call("n4", () => createDht(world.host("n4"), { members: world.ids, ...options }));
+    await t.throwsAsync(reopen(), { instanceOf: AwayTooLongError });
+    options.whenAwayTooLong = "discard";
+    await stop("n4");
+    await start("n4");
+    t.deepEqual([await read("n4"), world.node("n4").metrics().complete], [expected, 1]);
+  });
+
+test("no node stops after a month's shutdown, if the one that had missed deletions returns within an hour [slow]", async (t) => {
+  const { world, each, read, stop, start, passDays } = await tableOf(3);
+  await stop("n3");
+  await each("n1", (table, key) => table.delete(key));
+  await stop("n1", "n2");
+  await passDays(30);
+  await start("n1", "n2");
+  await passDays(0.03);
+  await start("n3");
+  await passDays(1);
+  t.deepEqual([await read("n3"), world.node("n3").metrics().entries], ["missing", 0]);
+});
+
+test("a node that has left returns with its old folder after a month, and does not stop [slow]", async (t) => {
+  const { world, each, read, stop, start, passDays } = await tableOf(4);
+  await world.call("n4", (table) => table.leave());
+  await stop("n4");
+  await each("n1", (table, key) => table.delete(key));
+  await world.runFor(1_500);
+  await passDays(30);
+  await start("n4");
+  t.deepEqual([await read("n4"), world.node("n4").metrics().entries], ["missing", 0]);
+});
+
+for (const [kind, options] of Object.entries(kinds))
+  test(`${kind}: a writer whose clock is a year behind loses no write to a horizon [slow]`, async (t) => {
+    const { world, each, read, passDays } = await tableOf(3, options);
+    await each("n1", (table, key) => table.delete(key));
+    await world.runFor(1_500);
+    await passDays(11);
+    world.jump("n3", -365 * day);
+    await each("n3", (table, key) => table.put(key, ["new"]));
+    await passDays(11);
+    t.deepEqual([await read("n1"), await read("n3")], ["new", "new"]);
+  });
+
+test("overlapping puts of a writer whose clock is far behind stay in order", async (t) => {
+  const { world, each, read } = await tableOf(3);
+  world.jump("n3", -365 * day);
+  await each("n3", (table, key) => Promise.all(["a", "b", "c"].map((item) => table.put(key, [item]))));
+  t.is(await read("n1"), "c");
+});
+
+for (const way of ["one returns", "the loss is accepted"])
+  test(`if two owners fail with a write that the third has missed, reads wait until ${way} [slow]`, async (t) => {
+    const { world, each, read, stop, start } = await tableOf(5);
+    const owners = await world.call("n1", (table) => table.owners("k0"));
+    const [third, ...pair] = owners;
+    const get = () => world.call(third, (table) => table.get("k0", { timeoutMs: 500 }));
+    const heal = world.partition(
+      [third],
+      world.ids.filter((id) => id !== third),
+    );
+    await world.call(pair[0], (table) => table.put("k0", ["new"]));
+    const stopped = stop(...pair);
+    heal();
+    await stopped;
+    await world.runFor(5_000);
+    await t.throwsAsync(get(), {
+      message: new RegExp(`Former members may have the key: ${pair.toSorted().join(", ")}`),
+    });
+    await each(third, (table, key) => key !== "k0" && table.put(key, ["new"]));
+    t.is(await read(third), "DHT_TOO_FEW_HOLDERS new");
+    await (way === "one returns" ? start(pair[1]) : world.call(third, (table) => table.acceptLoss()));
+    t.is(await read(third), way === "one returns" ? "new" : "new old");
+  });
+
+test("with siblings, clean restarts do not lengthen seen, and a crash takes a new writer id", async (t) => {
+  const { world } = await tableOf(1, kinds.siblings);
+  const conflict = () =>
+    world.call("n1", async (table) => {
+      const { seen } = await table.get("k0");
+      for (const item of "ab") await table.put("k0", [item], { seen });
+      return (await table.get("k0")).seen.length;
+    });
+  const restart = async (isClean) => {
+    if (isClean) await world.call("n1", (table) => table.close());
+    world.crash("n1", "process");
+    world.start("n1");
+    await world.runFor(500);
+    return conflict();
+  };
+  const first = await conflict();
+  t.deepEqual([await restart(true), await restart(true)], [first, first]);
+  t.true((await restart(false)) > first);
+});
