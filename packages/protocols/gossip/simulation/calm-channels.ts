@@ -2,9 +2,9 @@
 import type { Codec, Host } from "@coterie/host";
 import { jsonCodec, type Suite } from "@coterie/simulation";
 import { growthOf, quantileOf } from "@coterie/test-support/calm/costs";
-import type { Ending, Operation } from "@coterie/test-support/calm/program";
+import type { Ending, Operation, Program } from "@coterie/test-support/calm/program";
 import { calmSuite } from "@coterie/test-support/calm/suite";
-import type { Dimensions, Options } from "@coterie/test-support/calm/use";
+import type { Dimensions, Options, Use } from "@coterie/test-support/calm/use";
 import type { GossipChannel } from "../src/index.ts";
 import { type Traffic, withTraffic } from "./traffic.ts";
 
@@ -25,11 +25,11 @@ export interface Call {
 export interface Told {
   readonly call: Operation<Call>;
   readonly receivers: number;
-  /** The delay at each receiver that got it. */
+  /** The delay at each receiver that got it. It is 0 for messages from or to a slow node, which may take any time. */
   readonly delaysMs: readonly number[];
 }
 
-export interface Protocol {
+export interface Protocol extends Pick<Program<Host, Node, Call>, "episodes"> {
   readonly name: string;
   readonly dimensions: Dimensions;
   create(
@@ -51,7 +51,11 @@ export interface Protocol {
 }
 
 /** Links need time to open after a change, and a message needs time to arrive before the next one. */
-const calmMs = 7_000;
+export const calmMs = 7_000;
+
+/** With the trait `slowBytesPerMs`, the links of this node have that bandwidth. */
+export const slowNodeOf = ({ traits }: Use): string | undefined =>
+  traits?.slowBytesPerMs ? "n2" : undefined;
 
 export const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0);
 
@@ -86,6 +90,9 @@ export function channelSuite(protocol: Protocol): Suite<Node, Call> {
       habits: ["listeners"],
       ...protocol.dimensions,
     },
+    network: (use, ...ends) =>
+      ends.some((id) => id === slowNodeOf(use)) ? { bytesPerMs: use.traits!.slowBytesPerMs as number } : {},
+    ...(protocol.episodes && { episodes: protocol.episodes }),
     open(host, _, members, { options, habits }) {
       const traffic = { bytes: 0 };
       const codec = jsonCodec<string>();
@@ -126,7 +133,7 @@ export function channelSuite(protocol: Protocol): Suite<Node, Call> {
 }
 
 /** The result of a call. */
-interface Receipt {
+export interface Receipt {
   readonly id: string;
   readonly atMs: number;
 }
@@ -143,7 +150,8 @@ function reply(channel: GossipChannel<string>): void {
   }
 }
 
-function toldInCalm({ history, changes, processes }: Ending<Node, Call>): Told[] {
+function toldInCalm({ use, history, changes, processes }: Ending<Node, Call>): Told[] {
+  const slow = slowNodeOf(use);
   return history.flatMap((call) => {
     const { invokedAt } = call;
     const isNear = changes.some(
@@ -157,7 +165,11 @@ function toldInCalm({ history, changes, processes }: Ending<Node, Call>): Told[]
         one.samples[0]!.atMs <= invokedAt &&
         invokedAt <= one.samples.at(-1)!.atMs,
     );
-    const delaysMs = receivers.flatMap(({ node }) => (node.heard.has(id) ? node.heard.get(id)! - atMs : []));
+    const delaysMs = receivers
+      .filter(({ node }) => node.heard.has(id))
+      .map((one) =>
+        one.id === slow || call.process.startsWith(`${slow}.`) ? 0 : one.node.heard.get(id)! - atMs,
+      );
     return { call, receivers: receivers.length, delaysMs };
   });
 }

@@ -8,6 +8,7 @@ import "./dissemination/gossip-channel.simulation.cases.ts";
 import "./dissemination/overlay.cases.ts";
 import "./dissemination/plumtree-core.cases.ts";
 import "./dissemination/residue.cases.ts";
+import "./dissemination/skipped-rumors.cases.ts";
 import "./dissemination/rumor-core.cases.ts";
 import "./failure-detector/failure-detectors.cases.ts";
 import "./limits.cases.ts";

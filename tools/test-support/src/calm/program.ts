@@ -150,8 +150,8 @@ export interface Program<Host, Node, Call> {
   readonly dimensions?: Dimensions;
   /** Machines that never become members. Only an episode starts them. */
   readonly outsiders?: readonly string[];
-  /** How all links differ from the simulator's default. */
-  network?(use: Use): Links;
+  /** How a link differs from the simulator's default. */
+  network?(use: Use, from: string, to: string): Links;
   /** Whether all members start together, and the operator's own changes are only restarts. */
   hasFixedMembers?(use: Use): boolean;
   /** The episodes of a world, in their order. Each follows a drawn change. */

@@ -29,7 +29,9 @@ export function calmSuite<Host, Node, Call>(program: Program<Host, Node, Call>) 
         machines: program.outsiders ?? [],
         world: {
           start: (host: Host) => run.open(host),
-          ...(program.network && { network: () => program.network!(run.use) }),
+          ...(program.network && {
+            network: (from: string, to: string) => program.network!(run.use, from, to),
+          }),
         },
         history: run.history,
         run: (stage: Stage<Node>) => run.run(stage),

@@ -47,7 +47,12 @@ export class SendWindow {
   }
 
   hasRoom(peer: NodeId): boolean {
-    return this.#total < totalBytesMax && (this.#inFlight.get(peer)?.bytes ?? 0) < peerBytesMax;
+    return this.#total < totalBytesMax && !this.isFull(peer);
+  }
+
+  /** Whether the peer's own part of the window is full, whatever the total is. */
+  isFull(peer: NodeId): boolean {
+    return (this.#inFlight.get(peer)?.bytes ?? 0) >= peerBytesMax;
   }
 
   /** Whether the total has room for a further message in this round. */

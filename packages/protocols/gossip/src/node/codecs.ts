@@ -48,10 +48,18 @@ export function rumorsCodec<Message>(
   bytesMax: number,
 ): Codec<RumorMessage<Item<Message>>> {
   return {
-    encode: ({ rumors, known }, writer) =>
-      RumorsMessage.encode({ rumors: rumors.map((item) => writeItem(item, 0)), known: [...known] }, writer),
+    encode: ({ rumors, known, offer, request }, writer) =>
+      RumorsMessage.encode(
+        {
+          rumors: rumors.map((item) => writeItem(item, 0)),
+          known: [...known],
+          offer: offer && { ...offer, ids: [...offer.ids] },
+          request: request && { ...request, ids: [...request.ids] },
+        },
+        writer,
+      ),
     decode(input, length) {
-      const { rumors, known } = RumorsMessage.decode(input, length);
+      const { rumors, known, offer, request } = RumorsMessage.decode(input, length);
       // A rumor that this node cannot read stays in its sender's packets for long, so it must not take the others along.
       const items: Item<Message>[] = [];
       let failure: unknown;
@@ -62,8 +70,14 @@ export function rumorsCodec<Message>(
           failure = error;
         }
       const unreadable = rumors.length - items.length;
-      if (unreadable > 0 && items.length === 0) throw failure;
-      return { rumors: items, known, ...(unreadable > 0 && { unreadable }) };
+      if (unreadable > 0 && items.length === 0 && !offer) throw failure;
+      return {
+        rumors: items,
+        known,
+        ...(unreadable > 0 && { unreadable }),
+        ...(offer && { offer }),
+        ...(request && { request }),
+      };
     },
   };
 }

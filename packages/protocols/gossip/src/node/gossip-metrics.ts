@@ -5,6 +5,7 @@ export const channelDescription: MetricsDescription = {
   prefix: "gossip_channel",
   gauges: {
     hot: "Rumors that this node still spreads.",
+    skipped: "Rumors that this node keeps for peers that had no room, counted once for each peer.",
     remembered: "Ids of messages that this node remembers, to detect duplicates.",
     eager: "Peers that get each message of the shared tree in full.",
     lazy: "Peers that only get the ids of the shared tree's messages.",
@@ -18,6 +19,7 @@ export const channelDescription: MetricsDescription = {
     told_total: "Rumors sent.",
     refused_total: "Rumors that were rejected.",
     crowded_out_total: "Rumors that ended early to make room for newer ones.",
+    too_late_total: "Rumors that a slow node may have missed, because it was too far behind.",
     forwarded_total: "Copies that flooding has sent.",
     spared_total: "Copies that flooding has left out at random.",
     dropped_total:

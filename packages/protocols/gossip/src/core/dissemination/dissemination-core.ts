@@ -10,7 +10,7 @@ export interface Heard<Item> {
 /** The core has given up an item, and has counted that in this metric. */
 export interface Lost {
   readonly type: "lost";
-  readonly metric: "given_up_total" | "crowded_out_total" | "refused_total";
+  readonly metric: "given_up_total" | "crowded_out_total" | "refused_total" | "too_late_total";
 }
 
 /** A core that delivers items to every node, by rumors, flooding or a tree. */

@@ -5,7 +5,9 @@ import { type Links, noLinks } from "../links.ts";
 import { listOf, samplePeers } from "../peers.ts";
 import { SendWindow } from "../send-window.ts";
 import type { Heard, Lost } from "./dissemination-core.ts";
+import { ForgottenIds } from "./forgotten-ids.ts";
 import { RecentIds } from "./recent-ids.ts";
+import { type Offer, type Request, type Rumor, SkippedRumors } from "./skipped-rumors.ts";
 
 /** Rumors, and the ids of received rumors that the sender already knew. */
 export interface RumorMessage<Item> {
@@ -13,6 +15,9 @@ export interface RumorMessage<Item> {
   readonly known: readonly string[];
   /** How many further rumors of the packet the receiver could not decode. */
   readonly unreadable?: number;
+  /** With an offer, the rumors are late: they are delivered, but not relayed. */
+  readonly offer?: Offer;
+  readonly request?: Request;
 }
 
 export interface RumorCoreOptions<Item> extends ProtocolSettings<RumorsOptions<never>> {
@@ -30,6 +35,8 @@ export interface RumorCoreOptions<Item> extends ProtocolSettings<RumorsOptions<n
   /** Whether rumors beyond `rumorsMax` wait for their turn. Otherwise they replace others, and syncs must make up for that. */
   readonly queues?: boolean;
   readonly links?: Links | undefined;
+  /** When this node began to remember ids. Default: 0. */
+  readonly startedAt?: number;
 }
 
 /** The limits of the rumors that wait for their turn. */
@@ -46,15 +53,18 @@ const largeBytesMin = 1_024;
 const retryMsMin = 5;
 /** An attempt to catch up ends after drawing this many peers that have no room. */
 const fullPeersMax = 4;
+/** Offers come late, so they are checked against this many ids beyond `rememberMax`. */
+const earlierIdsMax = 16_384;
 
 /** A rumor that this node is still spreading. */
-interface Hot<Item> {
-  readonly item: Item;
+interface Hot<Item> extends Rumor<Item> {
   contacts: number;
   /** Number of contacts that counted towards losing interest. */
   unnecessary: number;
   /** When the rumor was last sent, or else when its turn began. */
   at: number;
+  /** The peers that were drawn for it, and whether each had room at least once. Only kept with `queues`. */
+  drawn?: Map<NodeId, boolean>;
 }
 
 /**
@@ -67,7 +77,10 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
   readonly #hot: Map<string, Hot<Item>> = new Map();
   #hotBytes = 0;
   readonly #seen: RecentIds;
-  readonly #waiting: Fifo<Item> = new Fifo();
+  readonly #earlier: RecentIds = new RecentIds(earlierIdsMax);
+  readonly #forgotten: ForgottenIds = new ForgottenIds();
+  readonly #skipped: SkippedRumors<Item>;
+  readonly #waiting: Fifo<Rumor<Item>> = new Fifo();
   #waitingBytes = 0;
   /** The waiting rumors that this node has started. */
   readonly #own: Set<Item> = new Set();
@@ -80,6 +93,7 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
   #now = 0;
   #heardAt: number = Number.NEGATIVE_INFINITY;
   readonly #effects: Effect<RumorMessage<Item>, never, Heard<Item> | Lost>[] = [];
+  #lateLosses = 0;
   readonly #counts = {
     heard_total: 0,
     told_total: 0,
@@ -91,11 +105,21 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
   constructor(options: RumorCoreOptions<Item>) {
     this.#options = options;
     this.#seen = new RecentIds(options.rememberMax);
-    this.#window = new SendWindow(options.links ?? noLinks);
+    const links = options.links ?? noLinks;
+    this.#window = new SendWindow(links);
+    this.#skipped = new SkippedRumors({
+      ...options,
+      links,
+      send: (to, rumors, offer) => {
+        this.#counts.told_total += rumors.length;
+        this.#effects.push({ type: "send", to, message: { rumors, known: [], offer } });
+      },
+      reportLoss: (count) => this.#reportLateLoss(count),
+    });
   }
 
   get deadline(): number {
-    return Math.min(this.#roundAt, this.#catchUpAt);
+    return Math.min(this.#roundAt, this.#catchUpAt, this.#skipped.deadline);
   }
 
   /**
@@ -147,7 +171,8 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
   }
 
   advance(now: number): void {
-    if (now < this.deadline) return;
+    this.#skipped.advance(now);
+    if (now < Math.min(this.#roundAt, this.#catchUpAt)) return;
     this.#now = now;
     this.#window.refresh(now);
     if (now >= this.#roundAt) this.#round(now);
@@ -159,6 +184,7 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
     for (const to of samplePeers(peers, fanout, id, random)) {
       if (this.#hot.size === 0) break;
       if (this.#window.hasRoom(to)) this.#contact(to, now);
+      else this.#skip(to);
     }
     this.#roundAt = this.#hot.size > 0 ? now + this.#options.periodMs : Number.POSITIVE_INFINITY;
   }
@@ -173,10 +199,22 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
       if (to !== undefined && this.#window.hasRoom(to)) {
         this.#contact(to, now, true);
         this.#retryMs = retryMsMin;
-      } else fullPeers++;
+      } else {
+        if (to !== undefined) this.#skip(to);
+        fullPeers++;
+      }
     }
     if (!this.#isBehind || this.#dueAt > now) this.#retryMs = retryMsMin;
     this.#catchUpAt = this.#isBehind ? Math.max(this.#dueAt, now + this.#retryMs) : Number.POSITIVE_INFINITY;
+  }
+
+  /** Notes the rumors that a peer without room would have got, because the other peers may end them before its next turn. */
+  #skip(to: NodeId): void {
+    if (!this.#options.queues || !this.#window.isFull(to)) return;
+    for (const [, rumor] of this.#batch()) {
+      rumor.drawn ??= new Map();
+      if (!rumor.drawn.has(to)) rumor.drawn.set(to, false);
+    }
   }
 
   /** Ends a rumor that a later one replaces, if it is large and delays others. A small one lets watchers see each step. */
@@ -192,12 +230,13 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
   }
 
   /** Sends the rumors that would end with this node, without waiting for their turn. */
-  flush(): void {
+  flush(now: number = this.#now): void {
+    this.#skipped.close(now);
     const { peers, id, random, bytesOf, messageBytesMax } = this.#options;
     const young = [...this.#hot.values()].filter(({ contacts }) => contacts < lastContacts);
     const batches: Item[][] = [];
     let bytes = 0;
-    for (const item of [...young.map(({ item }) => item), ...this.#waiting]) {
+    for (const { item } of [...young, ...this.#waiting]) {
       bytes += bytesOf(item);
       if (batches.length > 0 && bytes <= messageBytesMax) batches.at(-1)!.push(item);
       else {
@@ -210,9 +249,14 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
       for (const rumors of batches) this.#effects.push({ type: "send", to, message: { rumors, known: [] } });
   }
 
-  receive(from: NodeId, { rumors, known, unreadable = 0 }: RumorMessage<Item>, now: number): void {
+  receive(from: NodeId, message: RumorMessage<Item>, now: number): void {
+    const { rumors, known, unreadable = 0, offer, request } = message;
     this.#counts.refused_total += unreadable;
     if (unreadable > 0) this.#effects.push({ type: "lost", metric: "refused_total" });
+    this.#skipped.heardFrom(from);
+    if (request) this.#skipped.receive(from, request, now);
+    if (offer) this.#receiveLate(from, rumors, offer, now);
+    if (request || offer) return;
     this.#now = now;
     this.#heardAt = now;
     if (known[0] !== undefined) this.#window.replied(from, known[0]);
@@ -232,7 +276,46 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
   }
 
   metrics(): Readonly<Record<string, number>> {
-    return { ...this.#counts, hot: this.#hot.size + this.#waiting.length, remembered: this.#seen.size };
+    return {
+      ...this.#counts,
+      hot: this.#hot.size + this.#waiting.length,
+      remembered: this.#seen.size,
+      ...(this.#options.queues && { skipped: this.#skipped.size, too_late_total: this.#lateLosses }),
+    };
+  }
+
+  /** Late rumors are not relayed, because the other nodes have finished with them, and some may have restarted since. */
+  #receiveLate(from: NodeId, rumors: readonly Item[], { serial, ids }: Offer, now: number): void {
+    const { idOf, startedAt = 0 } = this.#options;
+    for (const item of rumors) {
+      const id = idOf(item);
+      if (this.#judgeLate(id) === "new") {
+        this.#remember(id);
+        this.#counts.heard_total++;
+        this.#effects.push({ type: "heard", item, from });
+      } else this.#counts.known_total++;
+    }
+    if (ids.length === 0) return;
+    this.#reportLateLoss(ids.filter((id) => this.#judgeLate(id) === "old").length);
+    const wanted = ids.filter((id) => this.#judgeLate(id) === "new");
+    const request = { serial, ids: wanted, uptimeMs: now - startedAt };
+    this.#effects.push({ type: "send", to: from, message: { rumors: [], known: [], request } });
+  }
+
+  #judgeLate(id: string): "seen" | "old" | "new" {
+    return this.#seen.has(id) || this.#earlier.has(id) ? "seen" : this.#forgotten.judge(id);
+  }
+
+  #reportLateLoss(count: number): void {
+    this.#lateLosses += count;
+    if (count > 0) this.#effects.push({ type: "lost", metric: "too_late_total" });
+  }
+
+  #remember(id: string): void {
+    const earlier = this.#seen.add(id);
+    if (earlier === undefined || !this.#options.queues) return;
+    const forgotten = this.#earlier.add(earlier);
+    if (forgotten !== undefined) this.#forgotten.add(forgotten);
   }
 
   #learn(item: Item, from: NodeId, now: number): "new" | "known" | "refused" {
@@ -250,10 +333,10 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
 
   #addHot(item: Item): void {
     const id = this.#options.idOf(item);
-    this.#seen.add(id);
+    this.#remember(id);
     const { rumorsMax, queues, bytesOf } = this.#options;
     if (this.#hot.size >= rumorsMax && (!queues || this.#fullness >= 1)) this.#evict();
-    this.#waiting.push(item);
+    this.#waiting.push({ item, since: this.#now });
     this.#waitingBytes += bytesOf(item);
     this.#startNext();
   }
@@ -261,19 +344,23 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
   #startNext(): void {
     const { rumorsMax, idOf, bytesOf } = this.#options;
     if (this.#hot.size >= rumorsMax || this.#waiting.length === 0) return;
-    const item = this.#waiting.shift()!;
+    const { item, since } = this.#waiting.shift()!;
     this.#waitingBytes -= bytesOf(item);
     if (this.#own.delete(item)) this.#ownBytes -= bytesOf(item);
     const id = idOf(item);
     // An id that is no longer remembered can return while its rumor is still hot.
     if (this.#hot.delete(id)) this.#hotBytes -= bytesOf(item);
     this.#hotBytes += bytesOf(item);
-    this.#hot.set(id, { item, contacts: 0, unnecessary: 0, at: this.#now });
+    this.#hot.set(id, { item, since, contacts: 0, unnecessary: 0, at: this.#now });
   }
 
   #end(id: string): void {
     const rumor = this.#hot.get(id);
-    if (rumor !== undefined) this.#hotBytes -= this.#options.bytesOf(rumor.item);
+    if (rumor !== undefined) {
+      this.#hotBytes -= this.#options.bytesOf(rumor.item);
+      for (const [to, hadRoom] of rumor.drawn ?? [])
+        if (!hadRoom) this.#skipped.add(to, id, rumor, this.#now);
+    }
     this.#hot.delete(id);
     this.#startNext();
   }
@@ -299,6 +386,7 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
     for (const [id, rumor] of told) {
       rumor.contacts++;
       rumor.at = now;
+      if (this.#options.queues) rumor.drawn = (rumor.drawn ?? new Map()).set(to, true);
       // Move the rumor to the end: rumors that do not fit into this message come first in the next one.
       this.#hot.delete(id);
       this.#hot.set(id, rumor);

@@ -62,6 +62,8 @@ const lossReasons: Readonly<Record<Lost["metric"], string>> = {
     "The neighbours that announced them have failed, no longer have them, or are behind a very slow link. If no node has failed, send more slowly, or raise keepBytesMax on all nodes.",
   refused_total: "It cannot decode them. Use the same codec and payloadBytesMax on all nodes.",
   crowded_out_total: "Its queue of rumors is full, so some nodes may miss them. Send more slowly.",
+  too_late_total:
+    "This node or a peer is too slow to catch up, and may miss them. Send more slowly, or give that node a faster link or receiver.",
 };
 
 const senderOf = (id: string): NodeId => id.slice(0, id.indexOf("#"));
@@ -94,6 +96,7 @@ export function createRumors<Message>(
     bytesOf,
     contactsMax,
     queues: true,
+    startedAt: host.clock.now(),
     links: linksOf(host),
   });
   return closable(new GossipChannelNode(host, settings, core, rumorsCodec));
@@ -223,8 +226,13 @@ class GossipChannelNode<Message, Wire> implements GossipChannel<Message> {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    if (!this.#closed && !this.#host.failed.aborted)
+    if (!this.#closed && !this.#host.failed.aborted) {
+      const lostBefore = this.#core.metrics().too_late_total;
       sendLastMessages(this.#core, this.#channel, this.#host.clock.now());
+      // A closing core's effects are not performed.
+      if (this.#core.metrics().too_late_total !== lostBefore)
+        this.#warnOfLoss({ type: "lost", metric: "too_late_total" });
+    }
     this.#closed = true;
     this.#driver[Symbol.dispose]();
   }
