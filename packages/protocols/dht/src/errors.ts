@@ -29,6 +29,8 @@ export class TooFewHoldersError extends TimeoutError {
       readonly absent?: readonly NodeId[] | undefined;
       /** Whether a write was not sent, because the links to the replicas are overloaded. */
       readonly isOverloaded?: boolean;
+      /** Whether the replicas disagree on whether the value has expired. */
+      readonly isDisputed?: boolean;
     },
     timeoutMs: number,
     mayCommit: boolean,
@@ -48,7 +50,11 @@ export class TooFewHoldersError extends TimeoutError {
     const loss = absent
       ? `${names} If holders are lost permanently, call acceptLoss() on one node to continue without their values.`
       : "";
-    super(about.isOverloaded ? overload : (itself || what) + loss, { mayCommit });
+    const dispute =
+      about.isDisputed &&
+      answered.length >= needed &&
+      `The holders ${answered.join(", ")} disagree on whether the value has expired. Check their clocks and start the other holders, or write or delete the key.`;
+    super(about.isOverloaded ? overload : dispute || (itself || what) + loss, { mayCommit });
     this.asked = asked;
     this.answered = answered;
   }

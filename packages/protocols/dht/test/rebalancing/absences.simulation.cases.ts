@@ -158,3 +158,33 @@ test("with siblings, clean restarts do not lengthen seen, and a crash takes a ne
   t.deepEqual([await restart(true), await restart(true)], [first, first]);
   t.true((await restart(false)) > first);
 });
+
+test("owners that return together after their loss was accepted restore no key [slow]", async (t) => {
+  const { world, each, read, stop, start, passDays } = await tableOf(4, {
+    copies: 2,
+    whenAwayTooLong: "discard",
+  });
+  await stop("n3", "n4");
+  await world.call("n1", (table) => table.acceptLoss());
+  await each("n1", (table, key) => table.delete(key));
+  await world.runFor(1_500);
+  await passDays(11);
+  await start("n3", "n4");
+  await world.runFor(3_000);
+  t.is(await read("n3"), "missing");
+});
+
+test("a deletion that has failed on a node that was cut off for long stops no node that is restarting [slow]", async (t) => {
+  const { world, each, read, passDays } = await tableOf(3, { members: ["n1", "n2", "n3"] });
+  const heal = world.partition(["n1"], ["n2", "n3"]);
+  await each("n1", (table, key) => table.delete(key, { timeoutMs: 100 }).catch(() => {}));
+  await world.runFor(6_000);
+  await passDays(11);
+  await world.runFor(10_000);
+  world.crash("n3");
+  heal();
+  await world.runFor(15_000);
+  world.start("n3");
+  await world.runFor(3_000);
+  t.is(await read("n3"), "missing");
+});

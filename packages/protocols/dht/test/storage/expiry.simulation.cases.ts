@@ -99,6 +99,17 @@ test("a value that only one running owner has expires, although the other one th
   t.deepEqual(await valuesOf(table, "key", ["n1", "n2"]), [undefined, undefined]);
 });
 
+test("a read says so if one of two running owners has a clock that is far ahead", async (t) => {
+  const table = await tableOf({});
+  await table.ask("n1", (node) => node.put("key", 1, { ttlMs: hour }));
+  await table.world.runFor(1_000);
+  table.world.crash("n2");
+  table.world.jump("n3", 2 * hour);
+  await t.throwsAsync(valuesOf(table, "key", ["n1"]), {
+    message: /disagree on whether the value has expired/,
+  });
+});
+
 test("a later put replaces the time to live, also from a node whose clock is behind", async (t) => {
   const table = await tableOf({});
   table.world.jump("n2", -hour);

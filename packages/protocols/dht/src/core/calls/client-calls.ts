@@ -93,7 +93,8 @@ export class ClientCalls {
     const { wallMs, logical } = this.#clock.now();
     const stamp = { wallMs, logical, writer: this.#writer };
     const entry = entryOf(key, content, isNewer(stamp, follows) ? stamp : this.#after(follows!));
-    if (this.#options.merge && !this.#options.siblings && !entry.deleted) entry.since = entry.stamp;
+    if (this.#options.merge && !this.#options.siblings && !entry.deleted)
+      entry.since = content.since ?? entry.stamp;
     return entry;
   }
 
@@ -126,7 +127,12 @@ export class ClientCalls {
     if (this.#options.merge)
       writes.again(
         call,
-        this.entry(key, { ...entry, after: entry.deleted ? entry.after : follows, follows }),
+        this.entry(key, {
+          ...entry,
+          after: entry.deleted ? entry.after : follows,
+          since: undefined,
+          follows,
+        }),
       );
     else writes.again(call, this.#inOrder(call, follows, writes));
     return true;
@@ -137,7 +143,7 @@ export class ClientCalls {
     const { entry, key, number, retryMs } = call;
     const writes = this.#writes.get(key)!;
     const follows = laterOf({ wallMs: retryMs!, logical: 0, writer: "" }, writes.boundOf(number))!;
-    if (this.#options.merge) writes.again(call, this.entry(key, { ...entry!, follows }));
+    if (this.#options.merge) writes.again(call, this.entry(key, { ...entry!, since: undefined, follows }));
     else if (writes.acknowledged > number) return false;
     else writes.again(call, this.#inOrder(call, follows, writes));
     return true;

@@ -32,7 +32,8 @@ export class KeyWrites {
 
   begin(call: QuorumCall): void {
     this.#open.add(call);
-    this.#index(call);
+    // The first call is no other call's later one, and usually stays the only one.
+    if (stampOf(call.entry!) !== this.latest) this.#index(call);
   }
 
   /** Repeats a write with another entry. */
@@ -87,6 +88,7 @@ export class KeyWrites {
 
   /** Call when a call has ended or lost this timestamp. */
   #release(stamp: Stamp): void {
+    if (this.#byStamp.size === 0) return;
     const name = nameOf(stamp);
     const calls = this.#byStamp.get(name) ?? [];
     const hasIt = (call: QuorumCall): boolean =>

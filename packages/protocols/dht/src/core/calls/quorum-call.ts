@@ -1,7 +1,7 @@
 import type { NodeId } from "@coterie/host";
 import type { Entry, ReplicaStatus, Stamp } from "../../gen/dht.ts";
 import type { Identifier } from "../identifiers.ts";
-import { combine, compareStamps, laterOf, type Merge, stampOf } from "../storage/entry.ts";
+import { combine, isSameStamp, laterOf, type Merge } from "../storage/entry.ts";
 import { expiryOf, lacksExpiry, tombstoneOf } from "../storage/expiry.ts";
 import { type TableKind, unknownSince } from "../storage/unknown-writes.ts";
 
@@ -41,15 +41,22 @@ export class QuorumCall {
   deadline: number = Number.POSITIVE_INFINITY;
   /** The result of a lookup, if one was needed. Used until all of these nodes have been asked. */
   holders: readonly NodeId[] | undefined;
+  /**
+   * The nodes whose replies count: replicas that have all values in the key's range. If two tables that were founded separately
+   * have met, only nodes of the older table count. Nodes of the younger table first have to copy the older table's values.
+   */
+  sure: readonly NodeId[] = [];
   /** The earliest date with which a replica would take the write, of those that have found it too old. */
   retryMs: number | undefined;
   readonly #rules: CallRules;
   readonly #replies = new Map<NodeId, Answer>();
   /** The replies without those whose values another replica would refuse. */
   #answers = this.#replies;
-  /** Whether a reply has a value that expires. */
+  /** Whether a reply has a value that expires, and whether one has a horizon. */
   #expires = false;
-  readonly #outdatedAt = new Set<NodeId>();
+  #hasHorizon = false;
+  /** The number of replicas that have found the write too old. */
+  #outdated = 0;
   readonly #waiting = new Set<NodeId>();
   readonly #asked = new Set<NodeId>();
   readonly #full = new Set<NodeId>();
@@ -89,7 +96,7 @@ export class QuorumCall {
   next(candidates: readonly NodeId[], replacesFull = true): readonly NodeId[] {
     const missing = this.width - this.sure.length - this.#waiting.size - (replacesFull ? 0 : this.#full.size);
     const fresh = candidates.filter((node) => !this.#waiting.has(node) && !this.#tried.has(node));
-    const chosen = this.#expiry === "disputed" ? fresh : fresh.slice(0, Math.max(0, missing));
+    const chosen = this.isDisputed ? fresh : fresh.slice(0, Math.max(0, missing));
     for (const node of chosen) {
       this.#waiting.add(node);
       this.#tried.add(node);
@@ -117,30 +124,30 @@ export class QuorumCall {
   /** A replica has found the write too old. */
   outdated(node: NodeId, retryMs: number): void {
     this.#waiting.delete(node);
-    this.#outdatedAt.add(node);
+    this.#outdated++;
     this.retryMs = Math.min(retryMs, this.retryMs ?? retryMs);
   }
 
   /** Whether the write can reach a quorum only with a later date. */
   get isOutdated(): boolean {
-    const { size } = this.#outdatedAt;
-    return size > 0 && (!this.isWaiting || size > this.width - this.needed);
+    return this.#outdated > 0 && (!this.isWaiting || this.#outdated > this.width - this.needed);
   }
 
   answered(node: NodeId, status: ReplicaStatus | undefined, said: Pick<Answer, "entry" | "newer">): void {
     const { foundedAt = 0, horizonMs, wallMs } = status ?? {};
     this.#waiting.delete(node);
-    if (this.entry) return void this.#replies.set(node, { ...said, foundedAt });
-    const expiry = said.entry && expiryOf(said.entry);
-    const leftMs = expiry === undefined || lacksExpiry(said.entry!) ? undefined : expiry - this.#rules.wall();
+    const { entry, newer } = said;
+    const expiry = entry && !this.entry ? expiryOf(entry) : undefined;
+    const leftMs = expiry === undefined || lacksExpiry(entry!) ? undefined : expiry - this.#rules.wall();
     this.#expires ||= expiry !== undefined;
-    this.#replies.set(node, { ...said, foundedAt, horizonMs, wallMs, leftMs });
-    this.#answers = this.#withoutRefused();
+    this.#replies.set(node, { entry, newer, foundedAt, horizonMs, wallMs, leftMs });
+    this.#hasHorizon ||= horizonMs !== undefined;
+    this.#count(this.#hasHorizon ? this.#withoutRefused() : this.#replies);
   }
 
   #withoutRefused(): Map<NodeId, Answer> {
     const all = [...this.#replies.values()];
-    if (all.length < 2 || !all.some(({ horizonMs }) => horizonMs)) return this.#replies;
+    if (all.every(({ entry }) => isSame(entry, all[0]!.entry))) return this.#replies;
     // The horizons of a younger table say nothing about the values of an older one.
     const oldest = Math.min(...all.map(({ foundedAt }) => foundedAt || Number.POSITIVE_INFINITY));
     const isRefused = (entry: Entry): boolean =>
@@ -154,18 +161,24 @@ export class QuorumCall {
     return new Map([...this.#replies].filter(([, { entry }]) => !entry || !isRefused(entry)));
   }
 
-  /**
-   * The nodes whose replies count: replicas that have all values in the key's range. If two tables that were founded separately
-   * have met, only nodes of the older table count. Nodes of the younger table first have to copy the older table's values.
-   */
-  get sure(): readonly NodeId[] {
-    const known = [...this.#answers].filter(([, { foundedAt }]) => foundedAt > 0);
-    const oldest = Math.min(...known.map(([, { foundedAt }]) => foundedAt));
-    return known.filter(([, { foundedAt }]) => foundedAt === oldest).map(([node]) => node);
+  #count(answers: Map<NodeId, Answer>): void {
+    let sure: NodeId[] = [];
+    let oldest = Number.POSITIVE_INFINITY;
+    for (const [node, { foundedAt }] of answers) {
+      if (foundedAt > 0 && foundedAt < oldest) [oldest, sure] = [foundedAt, []];
+      if (foundedAt === oldest) sure.push(node);
+    }
+    this.#answers = answers;
+    this.sure = sure;
   }
 
   get isEnough(): boolean {
-    return this.sure.length >= this.needed && this.#expiry !== "disputed";
+    return this.sure.length >= this.needed && !this.isDisputed;
+  }
+
+  /** Whether the replicas disagree on whether the value has expired. */
+  get isDisputed(): boolean {
+    return this.#expiry === "disputed";
   }
 
   /**
@@ -236,14 +249,15 @@ export class QuorumCall {
     // An attempt without a quorum may not have met the entry that overtakes it.
     this.#isSecondRound ||= this.isEnough;
     this.retryMs = undefined;
-    this.#outdatedAt.clear();
+    this.#outdated = 0;
     this.entry = entry;
     this.#replies.clear();
+    this.sure = [];
     this.#waiting.clear();
     this.#tried.clear();
   }
 }
 
 function isSame(one: Entry | undefined, other: Entry | undefined): boolean {
-  return one && other ? compareStamps(stampOf(one), stampOf(other)) === 0 : one === other;
+  return isSameStamp(one?.stamp, other?.stamp);
 }

@@ -14,6 +14,8 @@ export class ArcComparison {
   readonly horizons: Map<NodeId, Horizon[]> = new Map();
   /** The date of each peer's earliest write that this node still lacks. */
   readonly lackedMs: Map<NodeId, number> = new Map();
+  /** If this node is a former owner: the complete owners whose horizon is earlier than its own. */
+  readonly lagging: Set<NodeId> = new Set();
   /** Whether this node has not received or kept all that the peers have shown, so that it needs another round. */
   isCutShort = false;
 

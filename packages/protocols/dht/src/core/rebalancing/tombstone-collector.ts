@@ -48,14 +48,16 @@ export class TombstoneCollector {
   /** Call at the end of each round. Returns whether it has dropped tombstones for room. */
   collect(round: Round, mayDrop: boolean): boolean {
     const replica = this.#replica;
-    const heldOrder = this.#heldOrder();
     this.#noteLacks(round);
     this.#ageCopies(round);
-    if (!mayDrop) return false;
-    const agreed = round.comparisons.flatMap((of) => {
+    const agreed = (mayDrop ? round.comparisons : []).flatMap((of) => {
       const oldMs = this.#agreedOldMs(round, of);
       return oldMs === undefined ? [] : { of, oldMs, limitMs: Math.min(oldMs, this.#lackedMs(of) - 1) };
     });
+    // A node that was cut off may have old tombstones of failed deletions, which the others must have time to learn.
+    if (!mayDrop || (round.isOfAll && agreed.length === 0)) this.#marks = [];
+    const heldOrder = this.#heldOrder();
+    if (!mayDrop) return false;
     if (agreed.length > 0) replica.agreedOldMs = Math.max(...agreed.map(({ oldMs }) => oldMs));
     this.#endConversion(round, agreed, heldOrder !== undefined);
     const ownMs = replica.keepsForRoom ? (replica.excessUntilMs() ?? 0) : round.oldMs;

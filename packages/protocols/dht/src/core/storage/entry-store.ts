@@ -15,6 +15,7 @@ export interface StoredEntry {
 
 const slots = 4_096;
 const slotWidth = 2 ** identifierBits / slots;
+const writersMax = 1_024;
 /** Tombstones share this value, because an empty array takes about 200 bytes. */
 const noBytes = new Uint8Array(0);
 
@@ -26,6 +27,7 @@ export class EntryStore {
   readonly #byKey = new Map<string, StoredEntry>();
   readonly #slots: (Set<StoredEntry> | undefined)[] = new Array(slots);
   readonly #sums = new Float64Array(slots);
+  readonly #writers: Map<string, string> = new Map();
   /** The keys of values that expire, with the monotonic time of that expiry. It is `Infinity` unless the replica sets it. */
   readonly expiries: Map<string, number> = new Map();
   /** The order of the last entry that was added. */
@@ -75,6 +77,7 @@ export class EntryStore {
     if (before) this.#take(before);
     // The map keeps the first string with this key, so an equal one would take the memory again.
     if (before) entry.key = before.entry.key;
+    for (const stamp of [entry.stamp, entry.since]) if (stamp) stamp.writer = this.#shared(stamp.writer);
     const id = before?.id ?? identifierOf(entry.key);
     const kept = { entry, id, order: ++this.order, sum: sumOf(entry) };
     this.#byKey.set(entry.key, kept);
@@ -92,6 +95,15 @@ export class EntryStore {
     }
     if (expiryOf(entry) !== undefined) this.expiries.set(entry.key, Number.POSITIVE_INFINITY);
     return true;
+  }
+
+  /** Each message brings its own copy of a writer id, which would take a twentieth of a small entry's memory. */
+  #shared(writer: string): string {
+    const known = this.#writers.get(writer);
+    if (known !== undefined) return known;
+    if (this.#writers.size >= writersMax) this.#writers.clear();
+    this.#writers.set(writer, writer);
+    return writer;
   }
 
   drop(key: string): void {

@@ -44,15 +44,20 @@ export function combine(before: Entry, entry: Entry, merge: Merge | undefined): 
   const merged = merge(last, order > 0 ? before : entry);
   if (merged === undefined) return undefined;
   const { value, deleted, after, confirmed, since } = merged;
-  const result = { ...last, value, deleted, after, confirmed, since };
-  const history = historyOf(result);
-  if (history === historyOf(last)) {
+  if (hasHistory(last, merged)) {
     // The merged value may equal one of the two although its bytes differ, because parts may be in another order.
     const itself = areEqual(value, last.value) ? merged : merge(last, last);
     if (itself && areEqual(value, itself.value)) return last;
   }
-  result.stamp = mergedStamp(stampOf(last), digestOf(value, history));
-  return result;
+  return {
+    ...last,
+    value,
+    deleted,
+    after,
+    confirmed,
+    since,
+    stamp: mergedStamp(stampOf(last), digestOf(merged)),
+  };
 }
 
 /** With `merge`, the timestamp of the key's last deletion that an entry knows of. */
@@ -60,10 +65,18 @@ export function deletionOf({ deleted, after, stamp }: Entry): Stamp | undefined 
   return after ?? (deleted ? stamp : undefined);
 }
 
-/** Everything besides its value that decides how an entry is merged. */
-function historyOf(entry: Entry): string {
-  const textOf = (stamp?: Stamp): string => (stamp ? `${stamp.wallMs}.${stamp.logical}.${stamp.writer}` : "");
-  return `${entry.deleted} ${textOf(deletionOf(entry))} ${textOf(entry.confirmed)} ${textOf(entry.since)}`;
+/** Whether both agree in everything besides their values that decides how they are merged. */
+function hasHistory(entry: Entry, { deleted, after, confirmed, since }: Content): boolean {
+  return (
+    entry.deleted === deleted &&
+    (after === undefined || isSameStamp(after, deletionOf(entry))) &&
+    isSameStamp(confirmed, entry.confirmed) &&
+    isSameStamp(since, entry.since)
+  );
+}
+
+export function isSameStamp(one: Stamp | undefined, other: Stamp | undefined): boolean {
+  return one && other ? compareStamps(one, other) === 0 : one === other;
 }
 
 /**
@@ -82,10 +95,10 @@ function areEqual(one: Uint8Array, other: Uint8Array): boolean {
   return one.length === other.length && one.every((byte, i) => byte === other[i]);
 }
 
-function digestOf(value: Uint8Array, history: string): string {
-  return [1, 2, 3, 4]
-    .map((seed) => murmur3.bytes(value, murmur3.string!(history, seed)).toString(36))
-    .join(".");
+function digestOf({ value, after, confirmed, since }: Content): string {
+  const history = [after, confirmed, since].map((one) => one && `${one.wallMs}.${one.logical}.${one.writer}`);
+  const base = murmur3.string!(history.join(), 0);
+  return [1, 2, 3, 4].map((seed) => murmur3.bytes(value, (base ^ seed) >>> 0).toString(36)).join(".");
 }
 
 export function bytesOf({ key, value }: Entry): number {

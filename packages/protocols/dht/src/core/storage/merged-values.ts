@@ -23,7 +23,7 @@ export function mergeUndeleted(
   };
 }
 
-function precedes(since: Stamp, confirmed: Stamp | undefined): boolean {
+export function precedes(since: Stamp, confirmed: Stamp | undefined): boolean {
   return confirmed !== undefined && (isEstimate(since) || !isNewer(since, confirmed));
 }
 

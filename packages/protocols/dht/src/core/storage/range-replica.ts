@@ -1,10 +1,11 @@
 import type { DhtRecord, Entry, Horizon } from "../../gen/dht.ts";
 import { type Identifier, identifierOf } from "../identifiers.ts";
 import { RangeSet } from "../placement/range-set.ts";
-import { stampOf } from "./entry.ts";
+import { isSameStamp, stampOf } from "./entry.ts";
 import type { StoredEntry } from "./entry-store.ts";
 import { hasExpired } from "./expiry.ts";
 import { Horizons } from "./horizons.ts";
+import { precedes } from "./merged-values.ts";
 import { type Outcome, Replica, type ReplicaOptions } from "./replica.ts";
 import { unknownSince } from "./unknown-writes.ts";
 
@@ -123,11 +124,18 @@ export class RangeReplica extends Replica implements Ranges {
     const oldMs = Math.max(this.oldMs, this.agreedOldMs);
     for (const entry of entries) {
       const { wallMs } = stampOf(entry);
+      // A put that has read the key before its deletion still has the deleted value's `since`.
+      if (
+        entry.since &&
+        precedes(entry.since, this.store.get(entry.key)?.confirmed) &&
+        !isSameStamp(entry.since, entry.stamp)
+      )
+        return { newer: [], full: false, retryMs: wallMs };
       const horizonMs = wallMs <= this.horizons.latestMs ? this.horizonAt(entry.key) : 0;
       if (wallMs > horizonMs && (oldMs === 0 || wallMs > oldMs + this.keptMs / 2)) continue;
       return { newer: [], full: false, retryMs: Math.max(horizonMs + 1, Math.ceil(oldMs + this.keptMs)) };
     }
-    for (const { key } of entries) this.freshCopies.delete(key);
+    if (this.freshCopies.size > 0) for (const { key } of entries) this.freshCopies.delete(key);
     return super.accept(entries);
   }
 
