@@ -2,7 +2,6 @@ import { createHybridClock } from "@coterie/clocks";
 import { seededRandom } from "@coterie/host";
 import { AntiEntropyCore, type SyncMessage } from "../src/core/map/anti-entropy-core.ts";
 import { Replica } from "../src/core/map/replica.ts";
-import { SyncState } from "../src/core/map/sync-state.ts";
 import { names, Rounds } from "./rounds.ts";
 
 export type Mode = "push" | "pull" | "push-pull";
@@ -41,8 +40,7 @@ export function spreadByAntiEntropy(mode: Mode, nodes: number, seed: number): re
     entriesMax: 10,
   };
   const replicas = ids.map(
-    (id) =>
-      new Replica(limits, { clock: createHybridClock(clock), syncState: new SyncState(id, 1, 10), sink }),
+    (_, i) => new Replica(limits, { clock: createHybridClock(clock), opening: i + 1, sink }),
   );
   const cores = new Map(
     ids.map((id, i) => {
@@ -51,6 +49,7 @@ export function spreadByAntiEntropy(mode: Mode, nodes: number, seed: number): re
         peers: ids,
         random,
         mode,
+        certificateMs: roundMs,
         intervalMs: 0.7 * roundMs,
         answerTimeoutMs: 10 * roundMs,
       };

@@ -80,8 +80,11 @@ export const suite: Suite<Node, Call> = calmSuite<Host, Node, Call>({
   judgeEnding(ending) {
     const wrong = judgeLimit(ending);
     if (wrong !== undefined) return wrong;
-    // A node that has rejected entries may lack writes, asks for them again, and keeps its tombstones.
-    if (growthOf(ending.processes, "full_total") > 0) return void ending.except("full");
+    // A node that has rejected entries may lack writes, and asks for them again.
+    if (growthOf(ending.processes, "full_total") > 0) {
+      ending.except("full");
+      return judgeTombstones(ending);
+    }
     return judgeValues(ending) ?? judgeTombstones(ending) ?? judgeTraffic(ending);
   },
   exceptions: { full: "A node had `entriesMax` entries, and refused or counted a further one." },

@@ -14,6 +14,8 @@ const settings = {
   spares: ["off", "cut off", "unlisted"],
   isFull: [false, false, true],
   restarts: [false, true],
+  /** The clock of the spare nodes until they have joined, in lifetimes of a tombstone. */
+  clockError: [0, -3, 3],
 } as const;
 type Drawn = { readonly [Name in keyof typeof settings]: (typeof settings)[Name][number] };
 
@@ -21,8 +23,8 @@ const founders = ["n1", "n2"];
 const keys = Array.from({ length: 300 }, (_, i) => `k${i}`);
 
 /**
- * One or two nodes join a map on thin links, while keys are deleted. The founders are never apart, so none of their values may
- * be lost. Only a value that a spare node wrote while it ran alone may be discarded, with a warning.
+ * One or two nodes join a map on thin links, while keys are deleted. No other value may be lost, not even one that a spare node
+ * wrote long ago or with a wrong clock.
  */
 export const suite: Suite<Node> = {
   name: "gossip-map-join",
@@ -35,7 +37,6 @@ export const suite: Suite<Node> = {
   node: (): never => {
     throw new Error("gossip-map-join cannot run without its script.");
   },
-  exceptions: { "long-outage": "A spare node has discarded a value that it wrote long ago, and has warned." },
   script(plan) {
     const drawn = plan.settings as Drawn;
     const run = new JoinRun(drawn);
@@ -53,7 +54,6 @@ class JoinRun {
   readonly #drawn: Drawn;
   readonly #dormantMs: number;
   readonly #lifetimeMs: number;
-  readonly #warned: Set<NodeId> = new Set();
   readonly #live: Set<string> = new Set(keys);
   #hasJoined = false;
   #hasRoom: boolean;
@@ -68,11 +68,8 @@ class JoinRun {
 
   async open(host: Host, ids: readonly NodeId[]): Promise<Node> {
     const { certificateMs, dormant, mode, spares } = this.#drawn;
-    const warn = (text: string): void => {
-      if (/discarded \d+ old/.test(text)) this.#warned.add(host.id);
-    };
     const known = founders.includes(host.id) ? founders : [host.id];
-    const map = await createReplicatedMap<string>(Object.assign(host, { warn }), {
+    const map = await createReplicatedMap<string>(host, {
       peers: spares === "unlisted" ? () => (this.#hasJoined ? ids : known) : ids,
       codec: jsonCodec<string>(),
       mode,
@@ -95,7 +92,7 @@ class JoinRun {
 
   async run(stage: Stage<Node>): Promise<void> {
     const { world } = stage;
-    const { spares, restarts } = this.#drawn;
+    const { spares, restarts, clockError } = this.#drawn;
     const joiners = world.ids.filter((id) => !founders.includes(id));
     const writers = spares === "off" ? [] : joiners;
     const heals = joiners.map((id) =>
@@ -111,6 +108,7 @@ class JoinRun {
     if (spares === "off") for (const id of joiners) world.crash(id);
     await world.call("n1", (map) => Promise.all(keys.map((key) => map.set(key, "x".repeat(600)))));
     await this.#expect(stage, "the founders agree", () => world.node("n2")?.size === keys.length);
+    for (const id of writers) world.jump(id, clockError * this.#lifetimeMs);
     for (const id of writers)
       await world.call(id, (map) => Promise.all([map.set(id, ""), map.delete("probe")]));
     await this.#work(stage, 10);
@@ -119,19 +117,17 @@ class JoinRun {
     for (const heal of heals) heal();
     if (spares === "off") for (const id of joiners) world.start(id);
     await this.#work(stage, 3);
+    for (const id of writers) world.jump(id, -clockError * this.#lifetimeMs);
     if (restarts) restart(world.ids[world.random.between(0, world.ids.length - 1)]!);
     await this.#work(stage, 10);
     if (!this.#hasRoom) {
       this.#hasRoom = true;
       restart("n3");
     }
-    const isSettled = (id: NodeId): boolean => this.#isSettled(world.node(id), world.node("n1"));
+    const isSettled = (id: NodeId): boolean => this.#isSettled(world.node(id), writers);
     await this.#expect(stage, "all nodes have the live values, and no tombstone", () =>
       world.ids.every(isSettled),
     );
-    for (const id of writers.filter((key) => !world.node("n1")?.has(key)))
-      if (this.#warned.has(id)) stage.except("long-outage");
-      else stage.violate("invariant", `${id} has lost its own value without a warning`);
   }
 
   /** Deletes one key in each step. */
@@ -143,8 +139,8 @@ class JoinRun {
     }
   }
 
-  #isSettled(map: Node | undefined, first: Node | undefined): boolean {
-    if (!map || map.size !== first?.size) return false;
+  #isSettled(map: Node | undefined, writers: readonly NodeId[]): boolean {
+    if (map?.size !== this.#live.size + writers.length || !writers.every((key) => map.has(key))) return false;
     const { certificates, dormant } = map.metrics();
     return certificates === 0 && dormant === 0 && keys.every((key) => map.has(key) === this.#live.has(key));
   }

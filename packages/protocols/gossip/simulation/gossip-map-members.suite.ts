@@ -18,13 +18,23 @@ interface Node {
 
 const settings = {
   /** What happens to the node `n2`, or to its neighbors. */
-  story: ["idle", "cut off", "neighbors without map", "few maps", "full neighbors", "deletes", "returns"],
+  story: [
+    "idle",
+    "cut off",
+    "neighbors without map",
+    "few maps",
+    "full neighbors",
+    "deletes",
+    "returns",
+    "restored",
+  ],
   /** Whether every third map draws all its peers at random. */
   isMixed: [false, true],
 } as const;
 type Drawn = { readonly [Name in keyof typeof settings]: (typeof settings)[Name][number] };
 
 const subject = "n2";
+const deletingStories: readonly string[] = ["deletes", "returns", "restored"];
 
 /**
  * A map on a membership that is large enough to have neighbors. All rumors are lost, so that the syncs alone must spread each
@@ -104,7 +114,7 @@ class MembersRun {
     await spread(far[0]!, "inward");
     await spread(subject, "outward");
     if (story === "idle") await this.#idle();
-    if (story === "deletes" || story === "returns") await this.#delete(far[0]!, story === "returns");
+    if (deletingStories.includes(story)) await this.#delete(far[0]!);
   }
 
   async #idle(): Promise<void> {
@@ -116,24 +126,26 @@ class MembersRun {
       this.#stage.violate("invariant", `The idle maps have sent ${JSON.stringify(this.#counts)}`);
   }
 
-  /** Every node must collect the tombstone, which takes a sync with each peer. A node that was away must not bring the value back. */
-  async #delete(writer: NodeId, isAway: boolean): Promise<void> {
+  /** Every node must drop the tombstone. A node that was away or is restored must not bring the value back. */
+  async #delete(writer: NodeId): Promise<void> {
     const world = this.#world;
-    if (isAway) world.crash(subject);
+    const { story } = this.#drawn;
+    const backup = story === "restored" ? world.backUp(subject) : undefined;
+    if (story === "returns") world.crash(subject);
     await world.call(writer, ({ map }) => map!.delete("first"));
     const present = world.ids.filter((id) => world.isUp(id));
     const isCollected = (_: NodeId, map: Node["map"]): boolean => {
       const { values, certificates, dormant } = map!.metrics();
       return values === 2 && certificates === 0 && dormant === 0;
     };
-    const collectMs = 20_000 * world.ids.length;
-    await this.#expect("the tombstone is collected", collectMs, isCollected, present);
-    if (isAway) {
+    await this.#expect("the tombstone is dropped", 30_000, isCollected, present);
+    if (story !== "deletes") {
+      world.crash(subject);
+      if (backup) world.restore(subject, backup);
       world.start(subject);
       await this.#open(subject, false);
       await this.#expect("the deleted value is gone", 20_000, isCollected);
     }
-    // The last syncs of the collection end.
     await world.runFor(5_000);
     await this.#idle();
     await this.#expect("the other values stay", 0, isCollected);
@@ -141,8 +153,7 @@ class MembersRun {
 
   #open(id: NodeId, isFull: boolean): Promise<void> {
     const isEarlier = this.#drawn.isMixed && Number(id.slice(1)) % 3 === 0;
-    // A value that arrives later than this counts as old, which makes its receiver draw its peers for a while.
-    const certificateMs = ["deletes", "returns"].includes(this.#drawn.story) ? 8_000 : 3_600_000;
+    const certificateMs = deletingStories.includes(this.#drawn.story) ? 8_000 : 3_600_000;
     return this.#world.call(id, async (node) => {
       const host = this.#world.host(id)!;
       const open = <Message>(name: string, codec: Codec<Message>, options?: ChannelOptions) =>

@@ -167,3 +167,24 @@ export class MapFullError extends Error {
 
   static readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(MapFullError, "gossip.MapFullError");
 }
+
+/**
+ * A map holds a value from 1.x that its peers may have deleted while this node was away. The map has stopped, and its host goes on.
+ * - May have happened: no
+ * - What to do: Stop the node, move the map's folder away, and start the node again. It then fetches the map from its peers.
+ */
+export class AwayTooLongError extends Error {
+  readonly code = "GOSSIP_AWAY_TOO_LONG";
+  override readonly name = "AwayTooLongError";
+
+  constructor(map: string, key: string) {
+    super(
+      `Map "${map}" has stopped. Under 1.x, this copy was apart from its peers for longer than tombstones are kept, so they may have deleted ${JSON.stringify(key)}. Stop the node, move the folder gossip/${map} away, and start the node again. It then fetches the map from its peers. To read writes that only this node had, open the moved folder on a host without peers.`,
+    );
+  }
+
+  static readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(
+    AwayTooLongError,
+    "gossip.AwayTooLongError",
+  );
+}

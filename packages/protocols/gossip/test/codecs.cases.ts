@@ -43,15 +43,35 @@ test("an item keeps its id, content and hops up to the limits, in each protocol"
 test("entries are checked in every message of a map", (t) => {
   const codec = mapCodec;
   const entry = { key: "abc", wallMs: 2 ** 48 - 1, logical: 0xffff, writer: "w".repeat(96), deleted: false };
-  Object.assign(entry, { value: Uint8Array.of(1, 2), ageMs: 5 });
-  const request = { session: 1, step: 0, push: true, pull: true, compare: [], want: [], done: 0, doneTo: 0 };
-  const answer = { session: 1, step: 0, children: [], leaves: [], same: [], wantsServed: 0, unable: false };
+  Object.assign(entry, { value: Uint8Array.of(1, 2), ageMs: 5, opening: 2 ** 53 - 1, count: 2 ** 40 });
+  const request = {
+    session: 1,
+    step: 0,
+    push: true,
+    pull: true,
+    compare: [],
+    want: [],
+    ask: [],
+    contexts: [],
+  };
+  const answer = {
+    session: 1,
+    step: 0,
+    children: [],
+    leaves: [],
+    same: [],
+    wantsServed: 0,
+    unable: false,
+    contexts: [],
+    knownCount: 0,
+  };
   const messages = [
     (one) => ({ $case: "rumors", value: { rumors: [entry, one], known: ["k"] } }),
     (one) => ({ $case: "request", value: { ...request, give: [entry, one] } }),
+    (one) => ({ $case: "request", value: { ...request, give: [], ask: [entry, one] } }),
     (one) => ({ $case: "answer", value: { ...answer, entries: [entry, one] } }),
   ];
-  const times = [{ wallMs: 2 ** 48 }, { logical: 2 ** 16 }];
+  const times = [{ wallMs: 2 ** 48 }, { logical: 2 ** 16 }, { opening: 0.5 }];
   const others = [{ key: "" }, { writer: "w".repeat(97) }];
   for (const around of messages) {
     t.like(JSON.parse(carried(codec, around(entry))), JSON.parse(textOf(around(entry))));
@@ -61,6 +81,20 @@ test("entries are checked in every message of a map", (t) => {
   for (const change of times) {
     const leaves = [{ node: 1, versions: [{ ...entry, ...change }] }];
     t.throws(() => carried(codec, { $case: "answer", value: { ...answer, entries: [], leaves } }), malformed);
+  }
+  for (const runs of [
+    { openings: [1], after: [], upTo: [1] },
+    { openings: [Number.NaN], after: [0], upTo: [1] },
+  ]) {
+    const contexts = [{ node: 0, digests: [], runs, hasMore: false }];
+    t.throws(
+      () => carried(codec, { $case: "answer", value: { ...answer, entries: [], contexts } }),
+      malformed,
+    );
+    t.throws(
+      () => carried(codec, { $case: "request", value: { ...request, give: [], grant: { to: 1, runs } } }),
+      malformed,
+    );
   }
 });
 

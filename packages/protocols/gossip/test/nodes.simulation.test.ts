@@ -2,7 +2,8 @@
 import "./damage.simulation.cases.ts";
 import "./deployment.simulation.cases.ts";
 import "./interrupted.simulation.cases.ts";
-import "./map/collector.simulation.cases.ts";
+import "./map/deletions.simulation.cases.ts";
+import "./map/upgrade.simulation.cases.ts";
 import "./map/neighbors.simulation.cases.ts";
 import "./membership/crashes.simulation.cases.ts";
 import "./membership/follow.simulation.cases.ts";

@@ -14,6 +14,7 @@ import "./failure-detector/failure-detectors.cases.ts";
 import "./limits.cases.ts";
 import "./map/anti-entropy-core.cases.ts";
 import "./map/cluster.cases.ts";
+import "./map/context.cases.ts";
 import "./map/full.cases.ts";
 import "./map/map-core.cases.ts";
 import "./map/map-node.cases.ts";

@@ -3,6 +3,7 @@ import type { Item } from "../core/dissemination/dissemination-core.ts";
 import type { Flooded } from "../core/dissemination/flooding-core.ts";
 import type { TreeMessage } from "../core/dissemination/plumtree-core.ts";
 import type { RumorMessage } from "../core/dissemination/rumor-core.ts";
+import { noValue } from "../core/map/entry.ts";
 import type { MapMessage } from "../core/map/map-core.ts";
 import { MalformedMessageError } from "../errors.ts";
 import {
@@ -12,7 +13,7 @@ import {
   type News as WireItem,
 } from "../gen/dissemination.ts";
 import { MapMessage as MapWire } from "../gen/map.ts";
-import type { Entry, SyncState } from "../gen/replica.ts";
+import type { Entry, Runs, SyncState, Version } from "../gen/replica.ts";
 
 // Wire codecs of rumors, flooding, broadcast trees and maps; membership uses its generated codec. Decoders throw
 // `MalformedMessageError` for messages that no node of this protocol sends. The transport counts and drops such messages.
@@ -124,6 +125,8 @@ const wallMsMax = 2 ** 48 - 1;
 const logicalMax = 0xffff;
 /** Room for a node id of 64 characters and its epoch. */
 const writerMax = 96;
+/** Room for the names of four stores. */
+const storesMax = 48;
 
 /** The replica checks the sizes of keys and values, so that one large entry does not take its message along. */
 export const mapCodec: Codec<MapMessage> = {
@@ -141,11 +144,14 @@ export const mapCodec: Codec<MapMessage> = {
       case "request":
         checkState(kind.value.syncState);
         checkAll(kind.value.give);
+        checkAll(kind.value.ask);
+        checkRuns(kind.value.grant?.runs);
         return kind;
       case "answer":
         checkState(kind.value.syncState);
         checkAll(kind.value.entries);
-        for (const { versions } of kind.value.leaves) for (const version of versions) checkTime(version);
+        for (const { versions } of kind.value.leaves) for (const version of versions) checkVersion(version);
+        for (const { runs } of kind.value.contexts) checkRuns(runs);
         return kind;
       default:
         throw new MalformedMessageError("the message is empty");
@@ -155,22 +161,41 @@ export const mapCodec: Codec<MapMessage> = {
 
 function checkAll(entries: Entry[]): void {
   for (const entry of entries) {
-    checkTime(entry);
+    checkVersion(entry);
+    if ((entry.stores?.length ?? 0) > storesMax)
+      throw new MalformedMessageError("a list of stores is too long");
     if (entry.key === "") throw new MalformedMessageError("a key is empty");
     if (entry.writer.length > writerMax) throw new MalformedMessageError("a writer id is too long");
     if (entry.deleted && entry.value.length > 0) throw new MalformedMessageError("a tombstone has a value");
     // Copied, because a view would keep the whole received frame in memory.
-    entry.value = Uint8Array.prototype.slice.call(entry.value);
+    entry.value = entry.deleted ? noValue : Uint8Array.prototype.slice.call(entry.value);
     // An age keeps growing here, and no node could decode it beyond the safe integers.
     entry.ageMs = Math.min(entry.ageMs, wallMsMax);
   }
 }
 
-/** The horizon goes into the clock, and the id of the store into the journal. */
+/** The timestamp goes into the clock, and the opening into the context. */
 function checkState(state: SyncState | undefined): void {
   if (state === undefined) return;
-  checkTime({ wallMs: state.horizonWallMs, logical: state.horizonLogical });
-  if (state.store.length > writerMax) throw new MalformedMessageError("a store id is too long");
+  checkTime({ wallMs: state.latestWallMs, logical: state.latestLogical });
+  checkOpening(state.opening);
+}
+
+function checkVersion(version: Version): void {
+  checkTime(version);
+  checkOpening(version.opening);
+}
+
+function checkRuns(runs: Runs | undefined): void {
+  if (runs === undefined) return;
+  const { openings, after, upTo } = runs;
+  if (after.length !== openings.length || upTo.length !== openings.length)
+    throw new MalformedMessageError("a run is incomplete");
+  for (const opening of openings) checkOpening(opening);
+}
+
+function checkOpening(opening: number): void {
+  if (!Number.isSafeInteger(opening)) throw new MalformedMessageError("the id of an opening is out of range");
 }
 
 function checkTime({ wallMs, logical }: { readonly wallMs: number; readonly logical: number }): void {

@@ -17,9 +17,10 @@ import {
 import { closable, emitWarning, journalExtent, refuseUnknown, requireHost } from "@coterie/node-kit";
 import { type CompactingJournal, openCompactingJournal } from "@coterie/storage";
 import { linksOf } from "../core/links.ts";
-import { compareTimes, type Time } from "../core/map/entry.ts";
 import { MapCore, type MapMessage, type MapOwn, type Mismatch } from "../core/map/map-core.ts";
+import { latestOf, type Replica } from "../core/map/replica.ts";
 import {
+  AwayTooLongError,
   MapFullError,
   MessageTooLargeError,
   OptionError,
@@ -28,6 +29,7 @@ import {
   UndecodableValueError,
 } from "../errors.ts";
 import { type Entry, ReplicaRecord } from "../gen/replica.ts";
+import { convertJournal } from "../legacy/undotted-journal.ts";
 import { type MapSettings, mapSettings, type ReplicatedMapOptions } from "../options.ts";
 import { checkedCodec, checkedPeers } from "./callbacks.ts";
 import { mapCodec } from "./codecs.ts";
@@ -57,7 +59,7 @@ export interface MapVersion {
 
 /**
  * A map that is copied to every node. Reads are local and may be stale; of two writes the later one wins. Each call throws
- * `OptionError` for a key with a lone surrogate.
+ * `OptionError` for a key with a lone surrogate. Reads and writes throw `AwayTooLongError` once that has stopped the map.
  */
 export interface ReplicatedMap<Value> extends AsyncDisposable {
   /** Number of keys with a value at this node. */
@@ -148,7 +150,7 @@ async function openJournal<Value>(
 
 /** Upper bound of the bytes of a record's key and value. */
 function contentBytes({ record }: ReplicaRecord): number {
-  const entry = record?.$case === "entry" ? record.value.entry : undefined;
+  const entry = record?.$case === "stored" || record?.$case === "entry" ? record.value.entry : undefined;
   return entry ? entry.key.length * 3 + entry.value.length : 0;
 }
 
@@ -170,6 +172,7 @@ class MapNode<Value> implements ReplicatedMap<Value> {
   #undecodable = 0;
   #hasWarnedOfDormant = false;
   #closed = false;
+  #away: AwayTooLongError | undefined;
 
   constructor(
     host: Host,
@@ -184,9 +187,15 @@ class MapNode<Value> implements ReplicatedMap<Value> {
     this.#channel = channel;
     this.#writes = new Waiting(host.clock);
     const opening = nextOpening(host, `gossip/map/${settings.name}`);
-    this.#core = openCore(host, opening, settings, found);
+    const { records, unwritten } = convertJournal(found, {
+      wallMs: host.clock.wall(),
+      certificateMs: settings.certificateMs,
+      isAlone: isAlone(host, settings),
+    });
+    this.#core = openCore(host, opening, settings, records);
     // The list would keep replaced entries in memory. The journal repairs itself from it until the first append.
-    void this.#persist([]);
+    this.#persist(unwritten).catch((error: Error) => this.#closed || host.fail(error));
+    records.length = 0;
     (found as ReplicaRecord[]).length = 0;
     this.#driver = drive<MapMessage, ReplicaRecord, MapOwn>(host, {
       name: `gossip:${settings.name}`,
@@ -197,31 +206,37 @@ class MapNode<Value> implements ReplicatedMap<Value> {
       metrics: () => this.metrics(),
       description: { ...mapDescription, label: ["map", settings.name] },
       stopped: () => {
-        opening.end(this.#core.lastNumber);
         this.#closed = true;
-        if (this.#core.discarded) this.#perform(this.#core.discarded);
-        this.#writes.refuseAll(() => new StoppedError({ cause: host.failed.reason, mayCommit: true }));
+        this.#writes.refuseAll(
+          () => new StoppedError({ cause: this.#away ?? host.failed.reason, mayCommit: true }),
+        );
       },
     });
   }
 
+  /** Throws once the map has stopped, because it may hold deleted values. */
+  get #replica(): Replica {
+    if (this.#away) throw this.#away;
+    return this.#core.replica;
+  }
+
   get size(): number {
-    return this.#core.replica.live;
+    return this.#replica.live;
   }
 
   get(key: string): Value | undefined {
     checkUnicode(key);
-    const entry = this.#core.replica.get(key);
+    const entry = this.#replica.get(key);
     return entry === undefined || entry.deleted ? undefined : this.#decode(entry);
   }
 
   has(key: string): boolean {
     checkUnicode(key);
-    return this.#core.replica.get(key)?.deleted === false;
+    return this.#replica.get(key)?.deleted === false;
   }
 
   *entries(): IterableIterator<[string, Value]> {
-    for (const entry of this.#core.replica.values()) {
+    for (const entry of this.#replica.values()) {
       const read = this.#read(entry);
       if (read !== undefined) yield [entry.key, read.value];
     }
@@ -244,7 +259,7 @@ class MapNode<Value> implements ReplicatedMap<Value> {
 
   version(key: string): MapVersion | undefined {
     checkUnicode(key);
-    const entry = this.#core.replica.get(key);
+    const entry = this.#replica.get(key);
     if (entry === undefined) return undefined;
     const { wallMs, logical, writer, deleted } = entry;
     return { wallMs, logical, writer, deleted };
@@ -261,8 +276,8 @@ class MapNode<Value> implements ReplicatedMap<Value> {
     checkUnicode(key);
     refuseUnknown(value === null ? "delete" : "set", wait, ["timeoutMs", "signal"], OptionError);
     wait.signal?.throwIfAborted();
+    const replica = this.#replica;
     if (this.#closed) throw new StoppedError({ cause: this.#host.failed.reason });
-    const { replica } = this.#core;
     if (replica.full && replica.get(key) === undefined) throw new MapFullError(this.#settings.entriesMax);
     const ticket = this.#core.write(key, value, this.#host.clock.now());
     this.#driver.touch();
@@ -274,7 +289,7 @@ class MapNode<Value> implements ReplicatedMap<Value> {
     this.#watchStored();
     // The state is written in one part. A later part could contain changes whose records have not been appended yet.
     const parts = (): ReplicaRecord[][] => [[...replica.records(this.#host.clock.now())]];
-    await this.#journal?.append(records, { size: replica.stored, parts });
+    await this.#journal?.append(records, { size: replica.recordCount, parts });
   }
 
   /** Warns once, because `entriesMax` does not count dormant tombstones. */
@@ -298,10 +313,8 @@ class MapNode<Value> implements ReplicatedMap<Value> {
         return this.#host.warn(
           `Map "${this.#settings.name}": answers keep coming too late, last from ${effect.peer}. Syncs now wait longer. Check the network and that node's load.`,
         );
-      case "discarded":
-        return this.#host.warn(
-          `Map "${this.#settings.name}": discarded ${effect.count} old ${effect.count === 1 ? "value" : "values"} that ${effect.peer} does not have. Such values count as deleted, because they are dated before a deletion whose tombstone has expired. The nodes were apart for longer than tombstones are kept, or a clock was wrong and this node wrote before it had synced. Write them again if you need them, and let certificateMs and dormantMs cover the longest outage. On a new node, check the clock, and wait for the first sync before you write.`,
-        );
+      case "away":
+        return this.#stopAway(effect.key);
       case "mismatch":
         return this.#warnOfMismatch(effect);
       case "clocks":
@@ -313,6 +326,14 @@ class MapNode<Value> implements ReplicatedMap<Value> {
           `The map holds writes dated ${spanOf(effect.aheadMs)} ahead of this machine's clock, because a node's clock was wrong. New writes get later timestamps than those. A new node must wait for its first sync before it writes.`,
         );
     }
+  }
+
+  /** Stops only the map. Its folder keeps the values, and the host's other parts go on. */
+  #stopAway(key: string): void {
+    this.#away = new AwayTooLongError(this.#settings.name, key);
+    this.#host.warn(this.#away.message);
+    sendLastMessages(this.#core, this.#channel, this.#host.clock.now());
+    this.#driver[Symbol.dispose]();
   }
 
   #warnOfMismatch({ peer, option, found }: Mismatch): void {
@@ -395,7 +416,8 @@ function openCore<Value>(
   const random = opening.random.fork(`gossip/${settings.name}`);
   const now = host.clock.now();
   const { wallMs, logical } = latestOf(found);
-  const [store] = found.flatMap(({ record }) => (record?.$case === "store" ? record.value : []));
+  // A wrapper of the host can repeat a random stream. The clocks still tell its openings apart.
+  const ids = random.fork(`opening ${host.clock.wall()} ${now}`);
   const core = new MapCore(
     {
       ...settings,
@@ -404,33 +426,12 @@ function openCore<Value>(
       links: linksOf(host),
       neighbors: (peers) => neighborsAmong(host, peers),
       writer: `${host.id}#${host.epoch}${opening.number > 0 ? `.${opening.number}` : ""}`,
-      epoch: host.epoch,
-      after: opening.last,
-      heardMax: 10_000,
-      store: store ?? `${host.id}.${random.fork("store").uint32().toString(16)}`,
+      opening: ids.between(1, 2 ** 21 - 1) * 2 ** 32 + ids.uint32(),
     },
     { machine: host.clock, last: hybridStamp(wallMs, logical), random, now },
   );
   for (const record of found) core.replica.restore(record, now, host.clock.wall());
-  if (store === undefined) core.begin();
-  // A node that lists no peers has no record of the nodes that have pulled from it.
-  if (!isAlone(host, settings)) core.replica.withdrawUnfoundedHorizon();
   return core;
-}
-
-/** The latest timestamp on disk. This node's clock continues from there. */
-function latestOf(found: readonly ReplicaRecord[]): Time {
-  let latest: Time = { wallMs: 0, logical: 0 };
-  for (const { record } of found) {
-    const time =
-      record?.$case === "entry"
-        ? record.value.entry
-        : record?.$case === "forgotten"
-          ? { wallMs: record.value.horizonWallMs, logical: record.value.horizonLogical }
-          : undefined;
-    if (time && compareTimes(time, latest) > 0) latest = time;
-  }
-  return latest;
 }
 
 /** Messages and files hold keys as UTF-8, where all lone surrogates become the same character. */

@@ -7,9 +7,9 @@ const pair = (options = {}) => {
   return { a, b };
 };
 
-test("equal replicas exchange one pair of digests, once both know that they are complete", (t) => {
+test("equal replicas exchange one pair of digests", (t) => {
   const { a, b } = pair();
-  t.deepEqual(exchange(a, b, 0), ["a>b request: compare 0", "b>a answer: same 0", "a>b request: done"]);
+  t.deepEqual(exchange(a, b, 0), ["a>b request: compare 0", "b>a answer: same 0"]);
   t.deepEqual(exchange(a, b, 200), ["a>b request: compare 0", "b>a answer: same 0"]);
 });
 
@@ -78,7 +78,7 @@ test("a session without an answer is abandoned, and a late answer changes nothin
 test("invalid messages are ignored, and only the chosen peer can answer", (t) => {
   const { a, b } = pair();
   write(a, "k", "1");
-  const syncState = b.replica.syncState.describeTo("a");
+  const syncState = b.replica.describe();
   const request = {
     session: 1,
     step: 7,
@@ -91,13 +91,13 @@ test("invalid messages are ignored, and only the chosen peer can answer", (t) =>
     ],
     give: [],
     want: ["unknown", "k"],
-    done: 0,
-    doneTo: 0,
+    ask: [],
+    contexts: [{ node: 2 ** 32 - 1, high: 1, low: 2, page: 2 ** 32 - 1 }],
   };
   a.core.receive("zz", { $case: "request", value: request }, 0);
   a.core.receive(
     "zz",
-    { $case: "request", value: { ...request, syncState: undefined, done: 5, doneTo: 2 ** 33 } },
+    { $case: "request", value: { ...request, syncState: undefined, grant: { to: a.replica.opening } } },
     0,
   );
   const answer = {
@@ -107,6 +107,7 @@ test("invalid messages are ignored, and only the chosen peer can answer", (t) =>
     leaves: [],
     same: [],
     entries: [],
+    contexts: [],
     wantsServed: 1e9,
     unable: false,
   };
@@ -128,13 +129,14 @@ test("a peer that answers nothing, or has a tree of another depth, does not caus
   for (let i = 0; i < 30; i++) write(i % 2 ? a : b, `k${i}`, "1");
   t.true(exchange(a, b, 0).length < 100);
   t.true(exchange(b, a, 500).length < 100);
-  const syncState = b.replica.syncState.describeTo("a");
+  const syncState = b.replica.describe();
   const nothing = {
     syncState,
     children: [],
     leaves: [],
     same: [],
     entries: [],
+    contexts: [],
     wantsServed: 0,
     unable: false,
   };

@@ -6,8 +6,9 @@ import { origins, Situations, swarm } from "@coterie/test-support/situations";
 import test from "ava";
 import * as fc from "fast-check";
 import { Cores } from "../../simulation/cores.ts";
-import { compareEntries, compareTimes, entryBytes } from "../../src/core/map/entry.ts";
+import { compareEntries, entryBytes, writeId } from "../../src/core/map/entry.ts";
 import { MapCore } from "../../src/core/map/map-core.ts";
+import { latestOf } from "../../src/core/map/replica.ts";
 import { sweep } from "../support/map-nodes.ts";
 
 const keys = Array.from({ length: 12 }, (_, i) => `k${i}`);
@@ -55,18 +56,13 @@ class Maps {
     if (this.cores.isUp(id)) this.cores.stop(id);
     const found = this.disks.get(id);
     const wall = () => Math.floor(startedAt + this.cores.now + ids.indexOf(id) * this.skewMs);
-    const stamps = found.flatMap(({ record: { $case, value } }) => {
-      if ($case === "forgotten") return [{ wallMs: value.horizonWallMs, logical: value.horizonLogical }];
-      return $case === "entry" ? [value.entry] : [];
-    });
-    const last = stamps.sort(compareTimes).at(-1) ?? { wallMs: 0, logical: 0 };
+    const last = latestOf(found);
     this.cores.start(id, (now) => {
       const core = new MapCore(
         {
           id,
           writer: `${id}#${epoch}`,
-          epoch,
-          store: `store ${id}`,
+          opening: 1_000 * epoch + ids.indexOf(id),
           peers: ids,
           mode: "push-pull",
           intervalMs: 500,
@@ -77,7 +73,6 @@ class Maps {
           dormantCopies: 2,
           treeDepth: 1,
           entriesMax: 1_000,
-          heardMax: 10,
           driftMaxMs: 60_000,
           rumors: {
             feedback: true,
@@ -99,7 +94,6 @@ class Maps {
       );
       for (const record of found) core.replica.restore(record, now, wall());
       this.mirrors.set(id, new Map([...core.replica.values()].map(({ key, value }) => [key, value[0]])));
-      if (found.length === 0) core.begin();
       return core;
     });
   }
@@ -120,6 +114,14 @@ class Maps {
     const entries = [...this.core(id).replica.values()].map(({ key, value }) => [key, value[0]]);
     return Object.fromEntries(entries.sort());
   }
+}
+
+/** A replica's entries and context. Ages differ by the delay of messages. */
+function describe(replica) {
+  const entries = [...replica.records(0)].filter(({ record }) => record.$case === "stored");
+  return [...entries, ...replica.context.runs()]
+    .map((part) => JSON.stringify(part, (name, value) => (name === "ageMs" ? undefined : value)))
+    .sort();
 }
 
 const step = (name, fields) => fc.record({ name: fc.constant(name), id: fc.constantFrom(...ids), ...fields });
@@ -158,12 +160,8 @@ const network = fc.record({
 });
 
 test("all nodes end with the latest write of each key, whatever was lost, restarted or deleted", async (t) => {
-  const counters = ["yielded_total", "woken_total", "refused_total", "forgotten_total"];
+  const counters = ["gone_total", "woken_total", "refused_total", "forgotten_total"];
   const situations = new Situations(...counters, "full", "one entry fills a message", "restored tombstones");
-  const describe = (replica) =>
-    [...replica.records(0)]
-      .map(({ record }) => JSON.stringify(record, (name, value) => (name === "ageMs" ? undefined : value)))
-      .sort();
   const property = fc.property(
     steps,
     lifetimes,
@@ -179,9 +177,13 @@ test("all nodes end with the latest write of each key, whatever was lost, restar
       };
       const maps = new Maps(seed, { ...times, ...sizes, intervalMs: 200 }, { ...links, sent });
       const writes = [];
-      let hasYielded = false;
+      /** The writes that a deletion's node had seen. */
+      const deleted = new Set();
       const write = (id, key, value, length) => {
-        const before = maps.core(id).replica.get(key);
+        const { replica } = maps.core(id);
+        const before = replica.get(key);
+        const hasSeen = (one) => one.key === key && replica.context.has(one.opening, one.count);
+        if (value === null) for (const one of writes.filter(hasSeen)) deleted.add(writeId(one));
         writes.push(maps.write(id, key, value, length));
         assert.ok(before === undefined || compareEntries(writes.at(-1), before) > 0);
       };
@@ -191,7 +193,6 @@ test("all nodes end with the latest write of each key, whatever was lost, restar
           const metrics = replica.metrics();
           for (const name of counters) situations.reach(name, metrics[name] > 0);
           situations.reach("full", replica.full);
-          hasYielded ||= metrics.yielded_total > 0;
           assert.deepEqual(Object.fromEntries(maps.mirrors.get(id)), maps.shown(id));
           assert.equal(replica.live, maps.mirrors.get(id).size);
         }
@@ -242,13 +243,12 @@ test("all nodes end with the latest write of each key, whatever was lost, restar
         for (const key of keys) {
           const found = maps.core(id).replica.get(key);
           const later = writes.filter((one) => one.key === key && (!found || compareEntries(one, found) > 0));
-          // A node that yields drops its old values, so only deletions are certain to win then.
-          if (found === undefined) assert.ok(hasYielded || later.at(-1)?.deleted !== false, `${key} is lost`);
-          else
-            assert.deepEqual(
-              later.filter(({ deleted }) => deleted || !hasYielded),
-              [],
-            );
+          if (found === undefined) assert.ok(later.at(-1)?.deleted !== false, `${key} is lost`);
+          else if (later.length > 0) {
+            // A write that the deletion's node never saw can outlast the tombstone.
+            assert.ok(times.certificateMs < 1e6 && later.at(-1).deleted, `${key} has lost a later write`);
+            assert.ok(!deleted.has(writeId(found)), `${key} has returned`);
+          }
         }
     },
   );
@@ -283,18 +283,16 @@ test("a restarted node has the same state in every field as before, and stays eq
   maps.run(7_000);
   maps.write("c", keys[9], null);
   maps.run(1_000);
-  // The ages differ by the delay of messages.
-  const describe = ({ record }) =>
-    JSON.stringify(record, (name, value) => (name === "ageMs" ? undefined : value));
-  const state = (replica) => [...replica.records(maps.cores.now)].map(describe).sort();
   const { replica } = maps.core("a");
   t.true(
-    replica.syncState.forgotten > 0 && replica.metrics().dormant > 0 && replica.metrics().certificates > 0,
+    replica.metrics().forgotten_total > 0 &&
+      replica.metrics().dormant > 0 &&
+      replica.metrics().certificates > 0,
   );
   for (const isCompacted of [false, true]) {
     maps.start("a", isCompacted);
     const restored = maps.core("a").replica;
-    t.deepEqual(state(restored), state(replica));
+    t.deepEqual(describe(restored), describe(replica));
     t.deepEqual([restored.live, restored.stored], [replica.live, replica.stored]);
   }
   // Both age alike.

@@ -1,6 +1,6 @@
 // A full map, after its peers have garbage-collected tombstones.
 import test from "ava";
-import { exchange, type Node, node, shown, sweep, write } from "../support/map-nodes.ts";
+import { exchange, hasSeen, type Node, node, shown, sweep, write } from "../support/map-nodes.ts";
 
 function between(x: Node, y: Node, now: number): void {
   for (let tries = 0; tries < 60; tries++) if (exchange(x, y, now + tries * 10_000).length > 0) return;
@@ -11,10 +11,9 @@ const keys = ["a1", "a2", "a3", "a4", "a5", "a6"];
 test("a full map does not claim to be complete, so no node drops values that it had no room for", (t) => {
   const rich = node("rich", { peers: ["full"] });
   const full = node("full", { peers: ["rich"], entriesMax: 3 });
-  write(rich, "gone", "x");
+  const gone = write(rich, "gone", "x");
   write(rich, "gone", null, 0);
   for (const key of keys) write(rich, key, "1");
-  // The tombstone is garbage-collected: a node that lacks an older value may have seen it deleted.
   sweep(rich.replica, 1_500);
   sweep(rich.replica, 4_000);
   t.is(rich.replica.metrics().forgotten_total, 1);
@@ -26,11 +25,11 @@ test("a full map does not claim to be complete, so no node drops values that it 
   t.is(full.replica.live, 3);
   t.deepEqual(shown(rich), all, "nothing is lost where there was room");
   t.true(full.replica.metrics().full_total! > 0);
-  const heard = ({ records }: Node) => records.some(({ record }) => record?.$case === "heard");
-  t.false(heard(full), "it does not claim to have the complete state of its peer");
+  t.false(hasSeen(full, gone), "it does not add the context of its peer");
+  for (const key of keys) t.is(hasSeen(full, rich.replica.get(key)!), key in shown(full));
   const roomy = node("roomy", { peers: ["rich"] });
   between(roomy, rich, 8_000_000);
-  t.true(heard(roomy));
+  t.true(hasSeen(roomy, gone));
 });
 
 test("a full map accepts new values and deletions of its keys, and has room again once tombstones expire", (t) => {

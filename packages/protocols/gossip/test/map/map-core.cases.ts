@@ -2,10 +2,9 @@ import { createHybridClock, hybridStamp } from "@coterie/clocks";
 import { seededRandom } from "@coterie/host";
 import test from "ava";
 import * as fc from "fast-check";
-import { compareEntries, writeId } from "../../src/core/map/entry.ts";
+import { compareEntries, rumorId, writeId } from "../../src/core/map/entry.ts";
 import { MapCore, type MapCoreOptions, type MapEffect } from "../../src/core/map/map-core.ts";
 import { Replica } from "../../src/core/map/replica.ts";
-import { SyncState } from "../../src/core/map/sync-state.ts";
 import type { Entry, ReplicaRecord } from "../../src/gen/replica.ts";
 import { sweep } from "../support/map-nodes.ts";
 
@@ -21,7 +20,7 @@ const forLong = {
 const replica = (sink = nothing) =>
   new Replica(forLong, {
     clock: createHybridClock({ wall: () => 1_000 }),
-    syncState: new SyncState("s", 1, 10),
+    opening: 1,
     sink,
   });
 
@@ -35,13 +34,19 @@ const entries = fc.uniqueArray(
       writer: fc.constantFrom("a#1", "a#2", "b#1"),
       deleted: fc.boolean(),
     })
-    .map((e): Entry => ({ ...e, value: new Uint8Array(0), ageMs: 0 })),
+    .map((e): Entry => {
+      const dot = {
+        opening: 2 + ["a#1", "a#2", "b#1"].indexOf(e.writer),
+        count: 1 + 3 * e.wallMs + e.logical,
+      };
+      return { ...e, ...dot, value: new Uint8Array(0), ageMs: 0 };
+    }),
   { selector: (e) => `${e.wallMs}.${e.logical}.${e.writer}`, maxLength: 12 },
 );
 
 function stateOf(...batches: (readonly Entry[])[]): string {
   const node = replica();
-  for (const batch of batches) for (const entry of batch) node.merge(entry, true, 0);
+  for (const batch of batches) for (const entry of batch) node.merge(entry, 0);
   const state = ["x", "y", "z"]
     .map((key) => node.get(key))
     .map((e) => (e ? `${writeId(e)} ${e.deleted}` : "-"));
@@ -69,7 +74,7 @@ test("the state is the latest write of each key", async (t) => {
   await fc.assert(
     fc.property(entries, (list) => {
       const node = replica();
-      for (const entry of list) node.merge(entry, true, 0);
+      for (const entry of list) node.merge(entry, 0);
       for (const key of ["x", "y", "z"]) {
         const of = list.filter((e) => e.key === key).sort(compareEntries);
         t.is(node.get(key), of.at(-1));
@@ -86,7 +91,7 @@ test("restoring the records gives the same state", async (t) => {
       const make = (sink = nothing) =>
         new Replica(options, {
           clock: createHybridClock({ wall: () => 1_000 }),
-          syncState: new SyncState("s", 1, 10),
+          opening: 1,
           sink: { ...sink, changed() {} },
         });
       const node = make({
@@ -96,7 +101,7 @@ test("restoring the records gives the same state", async (t) => {
       let now = 0;
       list.forEach((entry, i) => {
         now += 100;
-        node.merge(entry, true, now);
+        node.merge(entry, now);
         now += sweeps[i] ?? 0;
         sweep(node, now);
       });
@@ -106,17 +111,37 @@ test("restoring the records gives the same state", async (t) => {
         t.deepEqual([...restored.values()].map(writeId).sort(), [...node.values()].map(writeId).sort());
         t.is(restored.tree.low(0), node.tree.low(0));
         t.is(restored.metrics().dormant, node.metrics().dormant);
-        t.deepEqual(restored.syncState.horizon, node.syncState.horizon);
-        t.is(restored.syncState.forgotten, node.syncState.forgotten);
+        t.deepEqual([...restored.context.runs()].sort(), [...node.context.runs()].sort());
       }
     }),
+  );
+});
+
+test("after a torn tail, the context has no write that is neither stored nor overruled", async (t) => {
+  await fc.assert(
+    fc.property(entries, (list) => {
+      const records: ReplicaRecord[] = [];
+      const node = replica({ ...nothing, record: (record) => void records.push(record) });
+      for (const entry of list) node.merge(entry, 0);
+      const snapshot = [...node.records(0)];
+      // A repaired journal begins with a snapshot, and the delayed changes follow it.
+      for (const journal of [records.concat(snapshot), snapshot.concat(records)]) {
+        const restored = replica();
+        for (const record of journal) {
+          restored.restore(record, 0, 0);
+          for (const entry of list.filter(({ opening, count }) => restored.context.has(opening, count)))
+            t.true(compareEntries(restored.get(entry.key)!, entry) >= 0);
+        }
+      }
+    }),
+    { numRuns: 30 },
   );
 });
 
 test("the age of a tombstone includes the time that the node was down", (t) => {
   const node = new Replica(
     { ...forLong, certificateMs: 1_000, dormantMs: 1_000 },
-    { clock: createHybridClock({ wall: () => 1 }), syncState: new SyncState("s", 1, 10), sink: nothing },
+    { clock: createHybridClock({ wall: () => 1 }), opening: 1, sink: nothing },
   );
   const entry = {
     key: "k",
@@ -126,8 +151,10 @@ test("the age of a tombstone includes the time that the node was down", (t) => {
     deleted: true,
     value: new Uint8Array(0),
     ageMs: 0,
+    opening: 2,
+    count: 1,
   };
-  node.restore({ record: { $case: "entry", value: { entry, dormant: false } } }, 100, 6_500);
+  node.restore({ record: { $case: "stored", value: { entry, dormant: false } } }, 100, 6_500);
   sweep(node, 100);
   t.deepEqual([node.metrics().certificates, node.metrics().dormant], [0, 1]);
   sweep(node, 600);
@@ -139,8 +166,7 @@ function core(id: string, more: Partial<MapCoreOptions> = {}): MapCore {
     {
       id,
       writer: `${id}#1`,
-      epoch: 1,
-      store: id,
+      opening: id.charCodeAt(0),
       peers: ["a", "b"],
       mode: "push-pull",
       intervalMs: 1_000,
@@ -151,7 +177,6 @@ function core(id: string, more: Partial<MapCoreOptions> = {}): MapCore {
       dormantCopies: Number.POSITIVE_INFINITY,
       treeDepth: 1,
       entriesMax: 10,
-      heardMax: 10,
       driftMaxMs: 60_000,
       rumors: { feedback: true, loss: "coin", k: 1, fanout: 1, periodMs: 50, rumorsMax: 10, rememberMax: 10 },
       ...more,
@@ -182,9 +207,9 @@ test("a rumor older than the present entry is reported as known and changes noth
   a.receive("b", { $case: "rumors", value: { rumors: [b.replica.get("k")!], known: [] } }, 0);
   t.deepEqual(types(a.drain()), ["changed", "persist"]);
   a.receive("b", { $case: "rumors", value: { rumors: [old], known: [] } }, 0);
-  const [answer] = a.drain();
+  const answer = a.drain().at(-1);
   t.deepEqual(answer?.type === "send" && answer.message.$case === "rumors" && answer.message.value.known, [
-    writeId(old),
+    rumorId(old),
   ]);
   t.deepEqual(a.replica.get("k")?.value, Uint8Array.of(2));
 });
@@ -195,7 +220,7 @@ test("dormant tombstones are kept on dormantCopies nodes, and all nodes agree wh
     const cores = ids.map((id) => core(id, { peers: ids, dormantCopies: copies }));
     for (const key of ["k1", "k2", "k3"]) {
       cores[0]!.write(key, null, 0);
-      for (const other of cores) other.replica.merge(cores[0]!.replica.get(key)!, true, 0);
+      for (const other of cores) other.replica.merge(cores[0]!.replica.get(key)!, 0);
     }
     for (const each of cores) sweep(each.replica, 10_000);
     t.is(
@@ -212,20 +237,6 @@ test("each effect is returned once", (t) => {
   t.deepEqual(types(a.drain()), []);
 });
 
-test("a peer is trusted if it has heard this node's latest state, and not that of a disk that was lost", (t) => {
-  const state = new SyncState("here", 1, 10);
-  const heard = (heardStore: string, heardRevision: number) => ({
-    ...new SyncState("there", 1, 10).describeTo("a"),
-    heardStore,
-    heardRevision,
-  });
-  t.true(state.trusts(heard("", 0)), "nothing was garbage-collected");
-  state.forget({ wallMs: 5, logical: 0 });
-  t.true(state.trusts(heard("here", state.revision)));
-  t.false(state.trusts(heard("here", state.revision - 1)));
-  t.false(state.trusts(heard("lost", state.revision)));
-});
-
 test("a peer's correct clock vouches only for its own message, and a wrong clock is reported once", (t) => {
   const a = core("a", { driftMaxMs: 100 });
   const far = {
@@ -235,10 +246,19 @@ test("a peer's correct clock vouches only for its own message, and a wrong clock
     writer: "b#1",
     deleted: false,
     value: Uint8Array.of(1),
+    opening: 2,
+    count: 1,
   };
   const reports = (wallMs: number, give = []) => {
-    const syncState = { ...new SyncState("b", 1, 1).describeTo("a"), wallMs };
-    a.receive("b", { $case: "request", value: { syncState, push: true, compare: [], want: [], give } }, 0);
+    const syncState = { ...replica().describe(), wallMs };
+    a.receive(
+      "b",
+      {
+        $case: "request",
+        value: { syncState, push: true, compare: [], contexts: [], ask: [], want: [], give },
+      },
+      0,
+    );
     return types(a.drain()).filter((type) => type !== "send" && type !== "persist");
   };
   t.deepEqual(
@@ -257,7 +277,7 @@ test("a rumor does not bring back a key whose tombstone was garbage-collected", 
   const old = a.replica.get("k")!;
   a.write("k", null, 0);
   const b = core("b");
-  b.replica.merge(a.replica.get("k")!, true, 0);
+  for (const entry of [old, a.replica.get("k")!]) b.replica.merge(entry, 0);
   sweep(b.replica, 20_000);
   b.receive("a", { $case: "rumors", value: { rumors: [old], known: [] } }, 20_000);
   t.like(b.metrics(), { forgotten_total: 1, refused_total: 1, values: 0 });
@@ -265,11 +285,15 @@ test("a rumor does not bring back a key whose tombstone was garbage-collected", 
 
 test("only the latest peers with wrong clocks are remembered [slow]", (t) => {
   const a = core("a", { driftMaxMs: 100 });
+  const state = replica().describe();
   const isReported = (peer) => {
-    const syncState = { ...new SyncState(peer, 1, 1).describeTo("a"), wallMs: 9_000 };
+    const syncState = { ...state, wallMs: 9_000 };
     a.receive(
       peer,
-      { $case: "request", value: { syncState, push: true, compare: [], want: [], give: [] } },
+      {
+        $case: "request",
+        value: { syncState, push: true, compare: [], contexts: [], ask: [], want: [], give: [] },
+      },
       0,
     );
     return types(a.drain()).includes("clocks");

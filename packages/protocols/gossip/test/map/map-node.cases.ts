@@ -1,5 +1,5 @@
 // What a map promises about its disk and its listeners.
-import { jsonCodec } from "@coterie/host";
+import { jsonCodec, seededRandom } from "@coterie/host";
 import { idle, outcomeOf } from "@coterie/test-support";
 import test from "ava";
 import { News } from "../../src/gen/dissemination.ts";
@@ -116,19 +116,18 @@ test("after a restart with a clock that was set back, a write is later than ever
   }
 });
 
-test("a map keeps its identity through a restart, and has another one with an empty disk", async (t) => {
+test("each opening has its own id, also if its host repeats a random stream", async (t) => {
   const hosts = new HandHosts();
-  const stores = [];
-  for (const isWiped of [false, false, true]) {
-    const host = hosts.host("a", isWiped ? { disk: hosts.host("spare").disk } : {});
-    const map = await open(host);
-    await hosts.clock.pass(1_500);
-    const { session, syncState } = hosts.sent.splice(0)[0].message.value;
-    stores.push(syncState.store);
-    t.true(session > host.epoch * 2 ** 32 && syncState.revision >= host.epoch * 2 ** 32);
-    await map[Symbol.asyncDispose]();
+  const openings = new Set();
+  for (let i = 0; i < 4; i++) {
+    const host = hosts.host("a", i < 2 ? {} : { random: seededRandom(1) });
+    for (const durable of [true, false]) {
+      await using _ = await open(host, { durable });
+      await hosts.clock.pass(1_500);
+      openings.add(hosts.sent.splice(0)[0].message.value.syncState.opening);
+    }
   }
-  t.deepEqual([stores[1] === stores[0], stores[2] === stores[0]], [true, false]);
+  t.is(openings.size, 8);
 });
 
 test("a loop over the entries visits each key once, also if it writes them", async (t) => {

@@ -237,7 +237,7 @@ test("worlds with long absences, partitions and crashes: no deletion is undone",
   }
 });
 
-test("worlds with very short-lived tombstones: no deletion is undone", async (t) => {
+test("worlds with backups, replaced nodes and wrong clocks: no deletion is undone, and no write is lost", async (t) => {
   for (let seed = 1; seed <= depth(3); seed++) {
     const report = await simulate({ ...away, seed });
     t.true(report.ok, report.story);

@@ -2,8 +2,7 @@ import { type Host, type NodeId, type Send, seededRandom, withHost } from "@cote
 import { simulate, World } from "@coterie/simulation";
 import test from "ava";
 import { suite } from "../../simulation/gossip-map-members.suite.ts";
-import { Collector } from "../../src/core/map/collector.ts";
-import { answerRequest } from "../../src/core/map/session.ts";
+import { answerRequest } from "../../src/core/map/answer.ts";
 import { SyncPartners, type SyncPartnersOptions } from "../../src/core/map/sync-partners.ts";
 import { samplePeers } from "../../src/core/peers.ts";
 import type { SyncRequest } from "../../src/gen/replica.ts";
@@ -56,31 +55,23 @@ test("after a sync without an answer, or with a peer that lacks values, a map dr
     a.core.drain();
     a.core.advance(now);
     const { to, message } = a.core.drain()[0] as Send<{ value: SyncRequest }>;
-    const value = { ...answerRequest(message.value, "a", parts, now), partial: reply === "partial" };
+    const value = { ...answerRequest(message.value, parts, now), partial: reply === "partial" };
     if (reply !== "none") a.core.receive(to, { $case: "answer", value }, now);
     return to;
   });
   t.deepEqual(asked, ["far", "near", "far", "far", "near", "far", "near"]);
 });
 
-test("a map draws all its peers while expired tombstones wait", (t) => {
-  const a = node("n0");
-  const collector = new Collector({ id: "n0", peers, certificateMs: 1_000 }, a.replica);
-  write(a, "k", null);
-  collector.sweep(2_000, 0);
-  t.deepEqual(chosen({ collector }), chosen({}));
-  collector.sweep(4_000, 0);
-  t.deepEqual(chosen({ collector }), drawn());
-});
-
-test("a map draws all its peers while it lacks old values of one of them", (t) => {
-  const a = node("n0");
-  const collector = new Collector({ id: "n0", peers, certificateMs: 1_000 }, a.replica);
-  const request = { give: [write(a, "k", "old")], syncState: { wallMs: 1e9 } } as SyncRequest;
-  collector.pushed("unlisted", request, 0);
-  t.deepEqual(chosen({ collector }), chosen({}));
-  collector.pushed("n30", request, 0);
-  t.deepEqual(chosen({ collector }), drawn());
+test("a node that was unable to store an entry says so for a while", (t) => {
+  const [a, b] = [node("a", { peers: ["b"] }), node("b", { entriesMax: 0 })];
+  b.replica.merge(write(a, "k", "1"), 0);
+  a.core.advance(0);
+  const [{ message }] = a.core.drain();
+  const isPartial = (now: number): boolean => {
+    b.core.receive("a", message, now);
+    return b.core.drain()[0].message.value.partial === true;
+  };
+  t.deepEqual([3_000, 4_000].map(isPartial), [true, false]);
 });
 
 test("of several memberships, a map uses the one whose live members are its peers", (t) => {

@@ -9,15 +9,27 @@ const huge = Number.MAX_SAFE_INTEGER;
 const blank = <T>(type: { decode(bytes: Uint8Array): T }): T => type.decode(new Uint8Array(0));
 
 const oddities: Record<string, { entry?: Partial<Entry>; state?: Partial<SyncState> }> = {
-  "a horizon out of range": { state: { forgotten: 1, horizonWallMs: huge } },
-  "a horizon's counter out of range": { state: { forgotten: 1, horizonLogical: 2 ** 16 } },
-  "a long id of a store": { state: { store: "s".repeat(100_000) } },
-  "the highest revisions": { state: { revision: huge, forgotten: huge, heardRevision: huge, wallMs: huge } },
+  "a latest timestamp out of range": { state: { latestWallMs: huge } },
+  "a latest timestamp's counter out of range": { state: { latestLogical: 2 ** 16 } },
+  "an opening that is no number": {
+    state: { opening: Number.NaN },
+    entry: { opening: Number.NaN, count: 1 },
+  },
+  "the highest counts": {
+    state: { opening: huge, count: huge, wallMs: huge },
+    entry: { opening: 7, count: huge },
+  },
+  "a long list of stores": { entry: { stores: "s".repeat(100_000) } },
   "the highest age": { entry: { deleted: true, ageMs: huge } },
   "the highest counter": { entry: { logical: 0xffff } },
   "the highest timestamp": { entry: { wallMs: 2 ** 48 - 1, logical: 0xffff } },
   "the largest entry": {
-    entry: { key: "€".repeat(256), writer: "€".repeat(96), value: new Uint8Array(65_536) },
+    entry: {
+      key: "€".repeat(256),
+      writer: "€".repeat(96),
+      value: new Uint8Array(65_536),
+      stores: "€".repeat(48),
+    },
   },
   "a value beyond the limit": { entry: { value: new Uint8Array(200_000) } },
 };
@@ -37,9 +49,10 @@ for (const [name, odd] of Object.entries(oddities))
           const entries = [
             { ...blank(Entry), key: "odd", writer: "n3#1", wallMs: wallMs + 500, ...odd.entry },
           ];
-          const syncState = { ...kind.value.syncState!, store: "n3", wallMs, ...odd.state };
+          const syncState = { ...kind.value.syncState!, opening: 3, wallMs, ...odd.state };
           const { session, step } = kind.value;
-          const answer = { ...blank(SyncAnswer), session, step, syncState, same: [0], entries };
+          const contexts = [{ node: 0, digests: [], hasMore: false }];
+          const answer = { ...blank(SyncAnswer), session, step, syncState, same: [0], entries, contexts };
           const request = { ...blank(SyncRequest), syncState, push: true, give: entries };
           channel.send(from, { kind: { $case: "answer", value: answer } });
           channel.send(from, { kind: { $case: "request", value: request } });

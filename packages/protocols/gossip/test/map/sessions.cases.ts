@@ -1,10 +1,9 @@
-// Syncs with many pages, with changes between two of their messages, and with peers that must not be trusted.
+// Syncs with many pages, with changes between two of their messages, and with contexts.
 import { hybridStamp } from "@coterie/clocks";
 import test from "ava";
 import { entryBytes } from "../../src/core/map/entry.ts";
 import { MapClock } from "../../src/core/map/map-clock.ts";
-import { SyncState } from "../../src/core/map/sync-state.ts";
-import { exchange, node, shown, sweep, write } from "../support/map-nodes.ts";
+import { exchange, hasSeen, node, shown, sweep, write } from "../support/map-nodes.ts";
 
 const pair = (ofA = {}, ofB = ofA) => [
   node("a", { peers: ["b"], ...ofA }),
@@ -23,13 +22,13 @@ function sync(a, b, between = () => {}) {
   }
 }
 
-/** Lets a node delete a key and garbage-collect the tombstone. */
+/** Lets a node write and delete a key, and drop the tombstone. Returns the value. */
 function forget(one, key = "gone") {
+  const value = write(one, key, "old");
   write(one, key, null);
   sweep(one.replica, 10_000);
+  return value;
 }
-
-const hasHeard = (one, other) => one.replica.syncState.describeTo(other.id).heardRevision > 0;
 
 test("one sync copies everything, in messages of limited size, whatever the sizes of the entries", (t) => {
   for (const [treeDepth, messageBytesMax] of [
@@ -39,12 +38,13 @@ test("one sync copies everything, in messages of limited size, whatever the size
   ]) {
     const [a, b] = pair({ treeDepth, messageBytesMax });
     for (let i = 0; i < 600; i++) write(i % 2 ? a : b, `k${i}`, "x".repeat(i % 7 === 0 ? 400 : i % 50));
+    const [ofA, ofB] = [forget(a, "a"), forget(b, "b")];
     sync(a, b, ({ give, entries = give, compare = [], want = [] }) => {
       const bytes = entries.reduce((sum, entry) => sum + entryBytes(entry), 0);
       if (bytes > messageBytesMax && entries.length > 1) t.fail(`${bytes} bytes`);
       if (compare.length > 64 || want.length > 256) t.fail("a request is too long");
     });
-    t.deepEqual([a.replica.live, b.replica.live, hasHeard(a, b), hasHeard(b, a)], [600, 600, true, true]);
+    t.deepEqual([a.replica.live, b.replica.live, hasSeen(a, ofB), hasSeen(b, ofA)], [600, 600, true, true]);
   }
 });
 
@@ -72,12 +72,13 @@ test("a repeated answer, and one of another node or session, does not skip an en
   t.deepEqual(shown(a), shown(b));
 });
 
-test("a node counts as complete only if it has received and stored everything", (t) => {
+test("a node adds its peer's context only if it has received and stored everything", (t) => {
   const after = (ofA, ofB) => {
     const [a, b] = pair(ofA, ofB);
+    const [oldOfA, oldOfB] = [forget(a), forget(b)];
     for (const one of [a, b]) write(one, one.id, "1");
     sync(a, b);
-    return [hasHeard(a, b), hasHeard(b, a)].map(Number).join("");
+    return [hasSeen(a, oldOfB), hasSeen(b, oldOfA)].map(Number).join("");
   };
   t.deepEqual(
     [
@@ -91,80 +92,112 @@ test("a node counts as complete only if it has received and stored everything", 
   );
 });
 
-test("a node that is behind stays so after its peer's sync, and a node that only pushes yields in its own", (t) => {
-  const [a, b] = pair({}, { mode: "push" });
-  write(b, "gone", "old");
-  forget(a);
-  sync(a, b, ({ done }) => t.falsy(done));
-  const syncState = a.replica.syncState.describeTo("b");
-  const request = { syncState, done: syncState.revision, doneTo: b.replica.syncState.revision };
-  b.core.receive("a", { $case: "request", value: request }, 0);
-  t.deepEqual([shown(a), shown(b), hasHeard(b, a)], [{}, { gone: "old" }, false]);
-  sync(b, a);
-  t.deepEqual([shown(a), shown(b), hasHeard(b, a)], [{}, {}, true]);
-});
+for (const mode of ["push-pull", "push", "pull"])
+  test(`${mode}: one sync drops a deleted value and keeps an unseen one, whichever node starts it`, (t) => {
+    for (const holderStarts of [true, false]) {
+      const [a, b] = pair({ mode });
+      write(a, "unseen", "1");
+      a.replica.merge(forget(b), 0);
+      holderStarts ? sync(a, b) : sync(b, a);
+      t.deepEqual(
+        [shown(a), a.changes.at(-1), a.replica.metrics().gone_total],
+        [{ unseen: "1" }, "gone gone", 1],
+      );
+      t.true(a.records.some(({ record }) => record.$case === "dropped"));
+    }
+  });
 
-test("a node that only pushes yields to a peer, whether or not that peer has had its state", (t) => {
-  for (const hasSynced of [false, true]) {
-    const [a, b] = pair({ mode: "push" });
-    write(a, "gone", "old");
-    if (hasSynced) sync(a, b);
-    forget(b);
+test("a dormant tombstone deletes the value of a node that only pushes or only pulls, although it has not seen that value", (t) => {
+  for (const mode of ["push", "pull"]) {
+    const [a, b] = pair({ mode });
+    write(a, "k", "old");
+    write(b, "k", null);
+    sweep(b.replica, 1_000);
     sync(a, b);
-    t.deepEqual([a.replica.live, a.replica.syncState.forgotten > 0], [0, true]);
+    t.deepEqual([shown(a), shown(b)], [{}, {}]);
   }
 });
 
-test("a sync is abandoned if the peer returns with another disk", (t) => {
+test("a deleted value is gone although an older value or tombstone has taken its place", (t) => {
+  for (const older of ["older", null]) {
+    const [a, b] = pair();
+    const late = write(node("c"), "gone", older);
+    const value = forget(a);
+    t.deepEqual([a.replica.merge(late, 0), a.replica.merge(value, 0)], ["new", "gone"]);
+    b.replica.merge(value, 0);
+    sync(a, b);
+    t.not(shown(b).gone, "old");
+  }
+});
+
+test("a late verdict drops no other write of its key", (t) => {
+  const a = node("a");
+  const first = write(a, "k", "1");
+  write(a, "k", "2");
+  a.replica.obey({ gone: [first], doubtful: [first] });
+  t.deepEqual([shown(a), a.replica.doubted], [{ k: "2" }, undefined]);
+});
+
+test("a sync is abandoned if the peer restarts, and a grant for an earlier opening is ignored", (t) => {
   const [a, b] = pair();
+  const [ofA, ofB] = [forget(a), forget(b)];
   write(b, "k", "1");
-  sync(a, b, (value, $case) => {
-    if ($case === "answer" && value.step > 0) value.syncState.store = "empty";
-  });
-  t.deepEqual([a.core.metrics().abandoned_total, hasHeard(a, b)], [1, false]);
+  sync(a, b, (value, $case) => $case === "answer" && value.step > 0 && value.syncState.opening++);
+  t.deepEqual([a.core.metrics().abandoned_total, hasSeen(a, ofB)], [1, false]);
+  sync(a, b, ({ grant }) => grant && grant.to++);
+  t.deepEqual([hasSeen(a, ofB), hasSeen(b, ofA)], [true, false]);
 });
 
-test("a trusted peer may bring a value from before the horizon, and a newer value or tombstone needs no trust", (t) => {
-  const [a, b] = pair();
-  const [first, second, deletion, late] = [
-    write(b, "k", "1"),
-    write(b, "k", "2"),
-    write(b, "other", null),
-    write(b, "late", "1"),
-  ];
-  a.replica.merge(first, true, 0);
-  forget(a);
-  const merge = (entry, isTrusted) => a.replica.merge(entry, isTrusted, 10_000);
-  t.deepEqual(
-    [merge(second), merge(deletion), merge(late), merge(late, true)],
-    ["new", "new", "refused", "new"],
-  );
-  t.is(merge({ ...late, key: "other" }), "refused", "a tombstone does not show that a later value is alive");
+test("a write during a sync enters the other node's context only with its entry", (t) => {
+  for (let at = 0; at < 8; at++)
+    for (const differs of [false, true]) {
+      const [a, b] = pair();
+      for (const one of [a, b]) forget(one);
+      if (differs) write(b, "k", "1");
+      let [messages, ofA, ofB] = [0];
+      sync(a, b, () => {
+        if (messages++ === at) [ofA, ofB] = [write(a, "x", "1"), write(b, "y", "1")];
+      });
+      if (ofA) t.deepEqual([hasSeen(b, ofA), hasSeen(a, ofB)], ["x" in shown(b), "y" in shown(a)]);
+    }
 });
 
-test("a node that yields tells its listeners and its disk, the horizon first", (t) => {
-  const [a, b] = pair();
-  write(a, "gone", "old");
-  write(a, "deleted", null);
-  forget(b);
-  a.records.length = 0;
-  sync(a, b);
-  t.deepEqual(a.changes, ["gone = old", "gone gone"]);
-  t.deepEqual(
-    a.records.map(({ record }) => record.$case),
-    ["forgotten", "gone", "forgotten", "heard"],
-  );
-  t.deepEqual(a.replica.syncState.horizon, b.replica.syncState.horizon);
-});
-
-test("a node adopts a horizon only if its clock can follow, and then writes beyond it", (t) => {
+test("a node adds a context only if its clock can follow, and then writes beyond it", (t) => {
   for (const aheadMs of [500, 5_000]) {
     const a = node("a");
-    const horizonWallMs = write(a, "k", "1").wallMs + aheadMs;
-    a.replica.completeSync("b", { store: "s", forgotten: 7, horizonWallMs, horizonLogical: 3 }, 9);
-    t.is(hasHeard(a, { id: "b" }), aheadMs === 500);
-    t.true(a.replica.syncState.isBeyondHorizon(write(a, "k", "2")));
+    const latestWallMs = write(a, "k", "1").wallMs + aheadMs;
+    a.replica.adopt([[7, 0, 1]], { latestWallMs, latestLogical: 3 });
+    t.deepEqual(
+      [a.replica.context.has(7, 1), write(a, "k", "2").wallMs === latestWallMs],
+      Array(2).fill(aheadMs === 500),
+    );
   }
+});
+
+test("large contexts are exchanged in small messages, and then cost one digest", (t) => {
+  const [a, b] = pair({ messageBytesMax: 4_096 });
+  for (let i = 1; i <= 600; i++) {
+    (i % 2 ? a : b).replica.context.add([i * 7_919, 0, i]);
+    b.replica.context.add([5, 2 * i, 2 * i + 1]);
+  }
+  sync(a, b, ({ contexts, grant }) => {
+    const runs = [...contexts, grant].reduce((sum, part) => sum + (part?.runs?.openings.length ?? 0), 0);
+    if (runs > 256) t.fail(`${runs} runs`);
+  });
+  t.deepEqual(
+    [a.replica.context.summaryOf(0), a.replica.context.size],
+    [b.replica.context.summaryOf(0), 1_201],
+  );
+  t.is(exchange(a, b, 1e6).length, 2);
+});
+
+test("a sync that does not compare contexts still closes the gaps in both nodes' own writes", (t) => {
+  const [a, b] = pair();
+  const [ofA, ofB] = [a, b].map((one) => [write(one, one.id, "1"), write(one, one.id, "2")][0]);
+  sync(a, b, (value, $case) => {
+    if ($case === "answer") value.contexts = value.contexts.map(({ node }) => ({ node, digests: [] }));
+  });
+  t.deepEqual([hasSeen(a, ofB), hasSeen(b, ofA)], [true, true]);
 });
 
 test("a value that follows a dormant tombstone replaces it for good, from any node", (t) => {
@@ -173,10 +206,10 @@ test("a value that follows a dormant tombstone replaces it for good, from any no
     write(a, "k", null);
     sweep(a.replica, 1_000);
     if (isOwn) write(a, "k", "again");
-    else a.replica.merge(write(b, "k", "again"), false, 1_000);
+    else a.replica.merge(write(b, "k", "again"), 1_000);
     t.is(a.replica.stored, 1);
     sweep(a.replica, 10_000);
-    t.false(a.records.some(({ record }) => record.$case === "gone"));
+    t.false(a.records.some(({ record }) => record.$case === "dropped"));
   }
 });
 
@@ -185,7 +218,7 @@ test("a tombstone that another node has reactivated becomes active here, and sta
     const a = node("a");
     const tombstone = write(a, "k", null);
     sweep(a.replica, now);
-    a.replica.merge({ ...tombstone, ageMs }, true, now);
+    a.replica.merge({ ...tombstone, ageMs }, now);
     sweep(a.replica, now + laterMs);
     const { certificates, dormant } = a.replica.metrics();
     return `${certificates}${dormant}`;
@@ -205,21 +238,6 @@ test("a dormant tombstone that an old value wakes has a whole new lifetime", (t)
   exchange(a, b, 2_500);
   for (const { replica } of [a, b]) sweep(replica, 3_499);
   t.deepEqual([a.replica.metrics().certificates, b.replica.metrics().certificates, shown(b)], [1, 1, {}]);
-});
-
-test("a sync state keeps the latest revision of each disk of its latest peers, and its horizon never falls", (t) => {
-  const state = new SyncState("here", 1, 2);
-  const isTrusted = (id, store, forgotten) => state.isTrustedBy(id, { store, forgotten });
-  t.deepEqual([state.markSynced("a", "s", 9), state.markSynced("b", "s", 9)], [true, true]);
-  t.deepEqual([state.markSynced("a", "s", 5), state.markSynced("c", "s", 9)], [false, true]);
-  t.deepEqual(
-    [isTrusted("a", "s", 9), isTrusted("a", "s", 10), isTrusted("a", "new", 1), isTrusted("b", "s", 1)],
-    [true, false, false, false],
-  );
-  t.true(state.markSynced("a", "new", 2) && isTrusted("a", "new", 2) && !isTrusted("a", "new", 3));
-  for (const logical of [5, 4]) state.forget({ wallMs: 7, logical });
-  t.deepEqual([state.horizon, state.forgotten], [{ wallMs: 7, logical: 5 }, 2 ** 32 + 2]);
-  t.false(state.adopt({ wallMs: 7, logical: 5 }));
 });
 
 test("a clock follows a distant timestamp only from a peer with a correct clock, and never goes back", (t) => {

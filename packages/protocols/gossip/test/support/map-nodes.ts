@@ -6,8 +6,7 @@ import {
   type SyncMessage,
 } from "../../src/core/map/anti-entropy-core.ts";
 import { Replica, type ReplicaOptions } from "../../src/core/map/replica.ts";
-import { SyncState } from "../../src/core/map/sync-state.ts";
-import type { Entry, ReplicaRecord } from "../../src/gen/replica.ts";
+import type { Entry, ReplicaRecord, Version } from "../../src/gen/replica.ts";
 
 /** A replica and its core, with manual time. */
 export interface Node {
@@ -26,11 +25,15 @@ export function shown(node: Node): Record<string, string> {
   return Object.fromEntries(values.sort(([a], [b]) => (a! < b! ? -1 : 1)));
 }
 
-/** Garbage-collects the expired tombstones at once, without the syncs that `Collector` waits for. */
 export function sweep({ tombstones }: Replica, now: number): void {
-  tombstones.collect(tombstones.expire(now), now);
+  tombstones.sweep(now);
 }
 
+/** Whether a replica's context has the dot of an entry. */
+export const hasSeen = ({ replica }: Node, { opening, count }: Entry): boolean =>
+  replica.context.has(opening, count);
+
+let openings = 0;
 let wallMs = 1_000;
 
 /** Writes with a later timestamp than all earlier writes, on any node. */
@@ -58,7 +61,7 @@ export function node(id: string, options: Partial<ReplicaOptions> & Partial<Anti
     },
     {
       clock: createHybridClock({ wall: () => wallMs }, { driftMaxMs: 1_000 }),
-      syncState: new SyncState(`store of ${id}`, 1, 100),
+      opening: ++openings * 1_000_003,
       sink,
     },
   );
@@ -68,6 +71,7 @@ export function node(id: string, options: Partial<ReplicaOptions> & Partial<Anti
       peers: [],
       random: seededRandom(id),
       mode: "push-pull",
+      certificateMs: 1_000,
       intervalMs: 100,
       answerTimeoutMs: 50,
       messageBytesMax: 10_000,
@@ -102,9 +106,10 @@ export function exchange(a: Node, b: Node, now: number): string[] {
 function describe(message: SyncMessage): string {
   const list = (name: string, items: readonly unknown[]) =>
     items.length > 0 ? [`${name} ${items.join(",")}`] : [];
-  const keys = (entries: readonly Entry[]) => entries.map(({ key, deleted }) => (deleted ? `-${key}` : key));
+  const keys = (entries: readonly Version[]) =>
+    entries.map(({ key, deleted }) => (deleted ? `-${key}` : key));
   if (message.$case === "request") {
-    const { compare, give, want, done } = message.value;
+    const { compare, give, want, ask, verdicts, grant } = message.value;
     const what = [
       ...list(
         "compare",
@@ -112,11 +117,13 @@ function describe(message: SyncMessage): string {
       ),
       ...list("give", keys(give)),
       ...list("want", want),
-      ...(done > 0 ? ["done"] : []),
+      ...list("ask", keys(ask)),
+      ...list("gone", keys(verdicts?.gone ?? [])),
+      ...(grant ? ["grant"] : []),
     ];
     return `request: ${what.join("; ")}`;
   }
-  const { children, leaves, same, entries } = message.value;
+  const { children, leaves, same, entries, verdicts } = message.value;
   const what = [
     ...list("same", same),
     ...list(
@@ -128,6 +135,7 @@ function describe(message: SyncMessage): string {
       leaves.map(({ node: n }) => n),
     ),
     ...list("entries", keys(entries)),
+    ...list("gone", keys(verdicts?.gone ?? [])),
   ];
   return `answer: ${what.join("; ") || "nothing"}`;
 }

@@ -3,8 +3,11 @@ import { Patience } from "@coterie/node-kit";
 import type { SyncAnswer, SyncRequest } from "../../gen/replica.ts";
 import type { MapSettings } from "../../options.ts";
 import { type Links, noLinks, replyMsOf, watchProgress } from "../links.ts";
+import { answerRequest } from "./answer.ts";
+import { unpacked } from "./context.ts";
+import { ContextSchedule } from "./context-sync.ts";
 import type { Replica } from "./replica.ts";
-import { answerRequest, Session } from "./session.ts";
+import { Session } from "./session.ts";
 import { SyncPartners, type SyncPartnersOptions } from "./sync-partners.ts";
 
 export type SyncMessage =
@@ -13,7 +16,7 @@ export type SyncMessage =
 
 export interface AntiEntropyOptions
   extends SyncPartnersOptions,
-    Pick<MapSettings<never>, "intervalMs" | "answerTimeoutMs" | "messageBytesMax"> {
+    Pick<MapSettings<never>, "intervalMs" | "answerTimeoutMs" | "messageBytesMax" | "certificateMs"> {
   readonly links?: Links;
 }
 
@@ -23,14 +26,7 @@ export interface SlowPeer {
   readonly peer: NodeId;
 }
 
-/** A sync has dropped values that the peer lacks, without a tombstone for them. */
-export interface Discarded {
-  readonly type: "discarded";
-  readonly peer: NodeId;
-  readonly count: number;
-}
-
-type OutEffect = Effect<SyncMessage, never, SlowPeer | Discarded>;
+type OutEffect = Effect<SyncMessage, never, SlowPeer>;
 
 /** The number of requests in flight: at first, at least and at most. */
 const windowFirst = 8;
@@ -43,15 +39,18 @@ const extensionsMax = 64;
 /** No measurement lengthens the wait beyond this many timeouts, because it may include a pause of either node. */
 const timeoutsMax = 32;
 const expiredMax = 64;
+/** For this many intervals after it was unable to store an entry, a node tells its peers not to rely on it. */
+const partialIntervals = 32;
 
 /**
  * Anti-entropy (Demers et al. 1987, section 1.3): in every interval, a node and one of its peers make their replicas equal. Every
  * write eventually reaches all nodes, even if messages are lost.
  */
-export class AntiEntropyCore implements Core<SyncMessage, never, SlowPeer | Discarded> {
+export class AntiEntropyCore implements Core<SyncMessage, never, SlowPeer> {
   readonly #options: AntiEntropyOptions;
   readonly #replica: Replica;
   readonly #partners: SyncPartners;
+  readonly #contexts: ContextSchedule;
   #session: Session | undefined;
   #sessionEnds = Number.POSITIVE_INFINITY;
   /** When to find out whether a request was lost, so that a long time limit does not delay the next sync. */
@@ -65,10 +64,8 @@ export class AntiEntropyCore implements Core<SyncMessage, never, SlowPeer | Disc
   /** How long the session's fastest and slowest answers took. */
   #fastestMs = Number.POSITIVE_INFINITY;
   #slowestMs = 0;
-  /** How many discarded values of the session were reported. */
-  #reported = 0;
   #hasProgressed: (() => boolean) | undefined;
-  /** The last session number. Starts at this epoch's first revision, so that replies from before a restart never match. */
+  /** The last session number. Starts at random, so that replies from before a restart do not match. */
   #sessions: number;
   readonly #effects: OutEffect[] = [];
   readonly #counts = { begun_total: 0, completed_total: 0, abandoned_total: 0, answered_total: 0 };
@@ -80,17 +77,8 @@ export class AntiEntropyCore implements Core<SyncMessage, never, SlowPeer | Disc
     this.#nextAt = startAt;
     this.#links = options.links ?? noLinks;
     this.#patience = new Patience(options.answerTimeoutMs, timeoutsMax * options.answerTimeoutMs);
-    this.#sessions = replica.syncState.began;
-  }
-
-  get lastSession(): number {
-    return this.#sessions;
-  }
-
-  /** What the running sync has discarded and not yet reported. */
-  get discarded(): Discarded | undefined {
-    const count = (this.#session?.discarded ?? 0) - this.#reported;
-    return count > 0 ? { type: "discarded", peer: this.#session!.peer, count } : undefined;
+    this.#contexts = new ContextSchedule(options);
+    this.#sessions = replica.opening % 2 ** 32;
   }
 
   get deadline(): number {
@@ -105,16 +93,22 @@ export class AntiEntropyCore implements Core<SyncMessage, never, SlowPeer | Disc
 
   receive(from: NodeId, message: SyncMessage, now: number): void {
     if (message.$case === "answer") this.#answered(from, message.value, now);
-    else if (message.value.done > 0) this.#finished(from, message.value);
+    else if (message.value.grant) this.#granted(message.value);
     else this.#answer(from, message.value, now);
   }
 
   /** Whether the message is routine traffic: this node prefers its neighbors, and two equal replicas would send it. */
   isUpkeep({ $case, value }: SyncMessage): boolean {
-    const isIdle =
+    const lists =
       $case === "request"
-        ? value.give.length + value.want.length === 0 && value.compare.every(({ node }) => node === 0)
-        : value.children.length + value.leaves.length + value.entries.length === 0;
+        ? [value.give, value.want, value.ask]
+        : [value.children, value.leaves, value.entries];
+    const isRoot = ({ node }: { readonly node: number }): boolean => node === 0;
+    const isIdle =
+      lists.every(({ length }) => length === 0) &&
+      !value.verdicts &&
+      value.contexts.every(isRoot) &&
+      ($case === "answer" || value.compare.every(isRoot));
     return isIdle && this.#partners.prefersNeighbors;
   }
 
@@ -133,7 +127,12 @@ export class AntiEntropyCore implements Core<SyncMessage, never, SlowPeer | Disc
     const peer = this.#partners.next();
     if (peer === undefined) return;
     this.#counts.begun_total++;
-    const parts = { peer, number: ++this.#sessions, replica: this.#replica };
+    const parts = {
+      peer,
+      number: ++this.#sessions,
+      replica: this.#replica,
+      readsContext: this.#contexts.isDue(now),
+    };
     this.#session = new Session({ ...parts, push: mode !== "pull", pull: mode !== "push" }, messageBytesMax);
     this.#ask(this.#session, now);
   }
@@ -162,10 +161,9 @@ export class AntiEntropyCore implements Core<SyncMessage, never, SlowPeer | Disc
 
   #timedOut(session: Session, now: number): void {
     if (this.#hasProgressed?.()) return this.#wait(session, now);
-    this.#options.collector?.timedOut(session.peer, now);
     this.#expired.set(session.number, this.#patience.ms);
     if (this.#expired.size > expiredMax) this.#expired.delete(this.#expired.keys().next().value!);
-    this.#abandon();
+    this.#abandon(now);
   }
 
   #answeredLate(peer: NodeId, session: number): void {
@@ -189,67 +187,42 @@ export class AntiEntropyCore implements Core<SyncMessage, never, SlowPeer | Disc
     const askedAt = session.askedAt(answer.step) ?? now;
     const verdict = session.receiveAnswer(answer, now);
     if (verdict === "stale") return;
-    this.#options.collector?.answered(session, answer.syncState!.wallMs, now);
-    // The first values are reported at once, because the process may not live to the end of the sync.
-    if (this.#reported === 0) this.#reportDiscarded();
     this.#measure(now - askedAt);
     if (verdict === "again") {
       // Only an answer shows that the peer has opened this map. Before that, moving data means nothing.
       this.#hasProgressed = watchProgress(this.#links, from, extensionsMax);
       return this.#ask(session, now);
     }
-    if (verdict === "off") return this.#abandon();
-    const finalRequest = session.finalRequest();
-    if (finalRequest) this.#send(from, { $case: "request", value: finalRequest });
-    this.#options.collector?.completed(session, now);
+    if (verdict === "off") return this.#abandon(now);
+    for (const value of session.grants()) this.#send(from, { $case: "request", value });
     if (!session.leavesGaps) this.#partners.succeeded();
     this.#counts.completed_total++;
     this.#patience.succeeded(this.#slowestMs);
-    this.#end();
+    this.#end(now);
   }
 
   #answer(from: NodeId, request: SyncRequest, now: number): void {
     this.#counts.answered_total++;
-    this.#options.collector?.asked(now);
     this.#partners.asked();
-    const parts = { replica: this.#replica, messageBytesMax: this.#options.messageBytesMax };
-    const { live } = this.#replica;
-    const answer = answerRequest(request, from, parts, now);
-    const lacksRoom =
-      this.#replica.full || request.give.some((entry) => this.#replica.limitExceededBy(entry));
-    if ((answer.unable && lacksRoom) || this.#replica.live > live)
-      this.#options.collector?.pushed(from, request, now);
+    const { messageBytesMax, intervalMs } = this.#options;
+    const answer = answerRequest(request, { replica: this.#replica, messageBytesMax }, now);
     if (this.#session?.isCatchingUp) answer.catchingUp = true;
-    if (this.#options.collector?.isPartialFor(from)) answer.partial = true;
-    // A peer that only pulls sends no final request while it does not trust this node. Equal roots then show a complete sync,
-    // without which this node would keep its tombstones. Revision 0 earns no trust.
-    if (!request.push && request.syncState && answer.same.includes(0) && !this.#replica.syncState.hasSynced)
-      this.#replica.markSynced(from, request.syncState.store, 0);
+    if (now - this.#replica.unableAt < partialIntervals * intervalMs) answer.partial = true;
     this.#send(from, { $case: "answer", value: answer });
   }
 
-  /** The peer reports that this node now has the peer's complete state. Ignored if the peer does not trust this node. */
-  #finished(from: NodeId, { syncState, done, doneTo }: SyncRequest): void {
-    if (doneTo < this.#replica.syncState.began) return;
-    if (syncState && this.#replica.syncState.isTrustedBy(from, syncState))
-      this.#replica.completeSync(from, syncState, done);
+  #granted({ grant, syncState }: SyncRequest): void {
+    if (syncState && grant?.to === this.#replica.opening)
+      this.#replica.adopt(unpacked(grant.runs), syncState);
   }
 
-  #abandon(): void {
+  #abandon(now: number): void {
     this.#counts.abandoned_total++;
-    this.#end();
+    this.#end(now);
   }
 
-  #reportDiscarded(): void {
-    const { discarded } = this;
-    if (!discarded) return;
-    this.#effects.push(discarded);
-    this.#reported += discarded.count;
-  }
-
-  #end(): void {
-    this.#reportDiscarded();
-    this.#reported = 0;
+  #end(now: number): void {
+    this.#contexts.ended(this.#session!.contextBytes, this.#session!.hasAdopted, now);
     this.#session = undefined;
     this.#hasProgressed = undefined;
     this.#window = windowFirst;

@@ -9,15 +9,12 @@ import { listOf, type Peers } from "../peers.ts";
 import {
   AntiEntropyCore,
   type AntiEntropyOptions,
-  type Discarded,
   type SlowPeer,
   type SyncMessage,
 } from "./anti-entropy-core.ts";
-import { Collector } from "./collector.ts";
-import { entryBytes, writeId } from "./entry.ts";
+import { entryBytes, rumorId } from "./entry.ts";
 import { MapClock } from "./map-clock.ts";
 import { Replica } from "./replica.ts";
-import { SyncState } from "./sync-state.ts";
 
 export type MapMessage = { readonly $case: "rumors"; readonly value: RumorMessage<Entry> } | SyncMessage;
 
@@ -33,8 +30,9 @@ export interface Mismatch {
 /** Effects of the core besides sending and persisting. */
 export type MapOwn =
   | SlowPeer
-  | Discarded
   | Mismatch
+  /** This node holds a value of 1.x that its peers may have deleted. The map must stop. */
+  | { readonly type: "away"; readonly key: string }
   /** The value of a key has changed, or the key was deleted. */
   | { readonly type: "changed"; readonly entry: Entry }
   /** All writes of this node up to this ticket are on its disk. */
@@ -47,23 +45,18 @@ export type MapOwn =
 export type MapEffect = Effect<MapMessage, ReplicaRecord, MapOwn>;
 
 export interface MapCoreOptions
-  extends Omit<AntiEntropyOptions, "random" | "collector">,
-    Pick<
-      MapSettings<never>,
-      "certificateMs" | "dormantMs" | "dormantCopies" | "treeDepth" | "entriesMax" | "driftMaxMs"
-    > {
+  extends Omit<AntiEntropyOptions, "random">,
+    Pick<MapSettings<never>, "dormantMs" | "dormantCopies" | "treeDepth" | "entriesMax" | "driftMaxMs"> {
   /** Node id and epoch, so that writer ids are unique across restarts. */
   readonly writer: string;
-  readonly epoch: number;
-  /** The `lastNumber` of an earlier opening in the same epoch. */
-  readonly after?: number;
-  readonly store: string;
-  readonly heardMax: number;
+  /** See `Replica.opening`. */
+  readonly opening: number;
   readonly rumors: MapSettings<never>["rumors"] & Pick<RumorCoreOptions<Entry>, "rumorsMax" | "rememberMax">;
 }
 
 /** Maximum number of peers whose wrong clocks or options are remembered as reported. */
 const apartMax = 20_000;
+const doubtIntervals = 8;
 
 /**
  * A replicated map. Rumors quickly spread each write to nearly all nodes, anti-entropy brings it to the rest, and tombstones
@@ -74,7 +67,6 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
   readonly #options: MapCoreOptions;
   readonly #rumors: RumorCore<Entry>;
   readonly #sync: AntiEntropyCore;
-  readonly #collector: Collector;
   readonly #sweepEveryMs: number;
   #sweepAt: number;
   readonly #machine: WallClock;
@@ -84,6 +76,7 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
   /** The mismatches that were reported. */
   readonly #mismatches: Set<string> = new Set();
   #isAhead = false;
+  #stopAt: number | undefined;
   #tickets = 0;
   #records: ReplicaRecord[] = [];
   readonly #changes: MapOwn[] = [];
@@ -102,7 +95,7 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
       { ...options, keepsDormant: (key) => keeps(key, id, peers, dormantCopies) },
       {
         clock: this.#clock,
-        syncState: new SyncState(options.store, options.epoch, options.heardMax, options.after),
+        opening: options.opening,
         sink: {
           record: (record) => void this.#records.push(record),
           changed: (entry) => void this.#changes.push({ type: "changed", entry }),
@@ -115,7 +108,7 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
       peers,
       random: random.fork("rumors"),
       links: options.links,
-      idOf: writeId,
+      idOf: rumorId,
       bytesOf: entryBytes,
       classify: (entry, _, at) => this.#learn(entry, at),
       messageBytesMax: options.messageBytesMax,
@@ -124,40 +117,20 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
     const syncs = random.fork("sync");
     // Random, so that nodes that started together do not sync at the same moment.
     const firstAt = now + syncs.float() * options.intervalMs;
-    this.#collector = new Collector(options, this.replica);
-    this.#sync = new AntiEntropyCore(
-      { ...options, random: syncs, collector: this.#collector },
-      this.replica,
-      firstAt,
-    );
+    this.#sync = new AntiEntropyCore({ ...options, random: syncs }, this.replica, firstAt);
     this.#sweepEveryMs = Math.max(1, Math.min(certificateMs, dormantMs || certificateMs) / 8);
     this.#sweepAt = now + this.#sweepEveryMs;
-  }
-
-  /** The highest number that was used for a revision or a session. */
-  get lastNumber(): number {
-    return Math.max(this.replica.syncState.revision, this.#sync.lastSession);
-  }
-
-  /** Discarded values that no effect has reported yet. */
-  get discarded(): Discarded | undefined {
-    return this.#sync.discarded;
   }
 
   get deadline(): number {
     return Math.min(this.#rumors.deadline, this.#sync.deadline, this.#sweepAt);
   }
 
-  /** Writes the first records of a new journal. */
-  begin(): void {
-    this.#records.push(...this.replica.syncState.records());
-  }
-
   /** Sets a key, or deletes it if `value` is `null`. Returns the write's ticket: see the `durable` effect. */
   write(key: string, value: Uint8Array | null, now: number): number {
     const before = this.replica.get(key);
     this.#rumors.tell(this.replica.write(key, value, this.#options.writer, now), now);
-    if (before) this.#rumors.supersede(writeId(before));
+    if (before) this.#rumors.supersede(rumorId(before));
     return ++this.#tickets;
   }
 
@@ -168,10 +141,7 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
 
   advance(now: number): void {
     if (now >= this.#sweepAt) {
-      const { stored, syncState } = this.replica;
-      this.#collector.sweep(now, this.#sync.lastSession);
-      // Rumors wait for the first peer. Without a horizon, they could bring back a value whose tombstone is gone.
-      if (!syncState.hasMet && this.replica.stored < stored) this.#rumors.clear();
+      this.replica.tombstones.sweep(now);
       this.#sweepAt = now + this.#sweepEveryMs;
     }
     this.#rumors.advance(now);
@@ -179,15 +149,24 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
   }
 
   receive(from: NodeId, message: MapMessage, now: number): void {
-    this.replica.meet(from);
-    this.#collector.heard(from, now);
     this.#checkLimits(from, message);
     if (message.$case === "rumors") this.#rumors.receive(from, message.value, now);
     else {
       this.#clock.peerAgrees = this.#agrees(from, message.value.syncState?.wallMs ?? 0);
       this.#sync.receive(from, this.#checkDepth(from, message), now);
       this.#clock.peerAgrees = false;
+      this.#watchDoubt(now);
     }
+  }
+
+  /** A doubt stops the map only if it lasts, because another peer may know that the value was deleted. */
+  #watchDoubt(now: number): void {
+    const { doubted } = this.replica;
+    if (doubted === undefined) return;
+    this.#stopAt ??= now + doubtIntervals * this.#options.intervalMs;
+    if (now < this.#stopAt) return;
+    if (this.replica.find(doubted)) this.#changes.push({ type: "away", key: doubted.key });
+    this.#stopAt = this.replica.doubted = undefined;
   }
 
   #checkLimits(peer: NodeId, { $case, value }: MapMessage): void {
@@ -209,7 +188,7 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
     if (found === undefined || found === this.#options.treeDepth) return message;
     this.#report({ type: "mismatch", peer, option: "treeDepth", found });
     return message.$case === "request"
-      ? { $case: "request", value: { ...message.value, compare: [] } }
+      ? { $case: "request", value: { ...message.value, compare: [], contexts: [] } }
       : message;
   }
 
@@ -248,15 +227,21 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
   drain(): readonly MapEffect[] {
     this.#watchTime();
     const rumors = this.#rumors.drain().filter((effect) => effect.type === "send");
-    if (rumors[0]) this.replica.meet(rumors[0].to);
     const effects: MapEffect[] = this.#changes.splice(0);
     if (this.#records.length > 0) {
       const whenDurable: MapEffect[] = [{ type: "durable", ticket: this.#tickets }];
       effects.push({ type: "persist", records: this.#records, whenDurable });
       this.#records = [];
     }
-    for (const effect of rumors)
-      effects.push({ type: "send", to: effect.to, message: { $case: "rumors", value: effect.message } });
+    for (const { to, message } of rumors) {
+      // A rumor can wait for a peer until its key is deleted and the tombstone has retired.
+      const value = {
+        ...message,
+        rumors: message.rumors.filter((entry) => !this.replica.hasOutlived(entry)),
+      };
+      if (value.rumors.length + value.known.length > 0)
+        effects.push({ type: "send", to, message: { $case: "rumors", value } });
+    }
     for (const effect of this.#sync.drain()) {
       const syncState = effect.type === "send" && effect.message.value.syncState;
       if (syncState) {
@@ -286,11 +271,10 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
 
   #learn(entry: Entry, now: number): "new" | "known" | "refused" {
     const before = this.replica.get(entry.key);
-    // Untrusted, because the sender may still have a value whose tombstone was garbage-collected here.
-    const merged = this.replica.merge(entry, false, now);
-    if (merged === "new" && before) this.#rumors.supersede(writeId(before));
+    const merged = this.replica.merge(entry, now);
+    if (merged === "new" && before) this.#rumors.supersede(rumorId(before));
     if (merged === "new") return "new";
-    return merged === "known" || merged === "older" ? "known" : "refused";
+    return merged === "unable" || merged === "doubtful" ? "refused" : "known";
   }
 }
 

@@ -1,5 +1,7 @@
 /** Children of each inner node. */
 export const fanout = 16;
+/** Maximum number of digests in one request. The answer may contain 16 child digests for each of them. */
+export const digestsMax = 64;
 
 /**
  * A Merkle tree of fixed shape over keyed items. The first bits of a key's hash select its leaf. Every node holds the XOR of

@@ -1,12 +1,10 @@
 import type { NodeId, Random } from "@coterie/host";
 import type { MapSettings } from "../../options.ts";
 import { listOf, type Peers, samplePeers } from "../peers.ts";
-import type { Collector } from "./collector.ts";
 
 export interface SyncPartnersOptions extends Pick<MapSettings<never>, "peers" | "mode"> {
   readonly id: NodeId;
   readonly random: Random;
-  readonly collector?: Collector;
   /** The peers to which the host keeps lasting links. Empty unless `peers` are exactly the host's live members. */
   readonly neighbors?: (peers: Peers) => readonly NodeId[];
 }
@@ -68,8 +66,7 @@ export class SyncPartners {
   }
 
   #neighbors(peers: Peers): readonly NodeId[] {
-    const { mode, neighbors, collector } = this.#options;
-    const found = mode === "push-pull" ? (neighbors?.(peers) ?? []) : [];
-    return found.length > 0 && collector?.waitsFor(peers) ? [] : found;
+    const { mode, neighbors } = this.#options;
+    return mode === "push-pull" ? (neighbors?.(peers) ?? []) : [];
   }
 }

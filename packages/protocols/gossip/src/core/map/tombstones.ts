@@ -1,6 +1,5 @@
 import type { Entry, ReplicaRecord } from "../../gen/replica.ts";
-import { compareEntries, type Stamped, type Time } from "./entry.ts";
-import type { SyncState } from "./sync-state.ts";
+import { compareEntries, type Stamped } from "./entry.ts";
 
 export interface TombstoneOptions {
   /** How long a tombstone is active: gossiped, and part of the digests. */
@@ -23,7 +22,7 @@ export interface Slot {
   entry: Entry;
   /** For a tombstone: when it was last activated, by the monotonic clock. */
   activatedAt: number;
-  /** For a dormant tombstone: other nodes keep it for `dormantMs`, and this one only until it may be garbage-collected. */
+  /** For a dormant tombstone: other nodes keep it for `dormantMs`, and this one only until its next sweep. */
   isSurplus?: boolean;
 }
 
@@ -31,24 +30,24 @@ export interface Slot {
 interface Owner {
   put(entry: Entry, now: number): Slot;
   remove(slot: Slot): void;
+  /** Called for an expired tombstone. */
+  drop(entry: Entry): void;
 }
 
 /**
  * The tombstones of one replica, which keep deleted keys deleted (the "death certificates" of Demers et al. 1987, section 2).
- * `SyncState` records the garbage collection of expired tombstones.
+ * An expired tombstone simply goes, because the context still has the writes that it has deleted.
  */
 export class Tombstones {
   readonly #options: TombstoneOptions;
-  readonly #syncState: SyncState;
   readonly #sink: ReplicaSink;
   readonly #owner: Owner;
   readonly active: Set<Slot> = new Set();
   readonly dormant: Map<string, Slot> = new Map();
   readonly #counts = { woken_total: 0, forgotten_total: 0 };
 
-  constructor(options: TombstoneOptions, syncState: SyncState, sink: ReplicaSink, owner: Owner) {
+  constructor(options: TombstoneOptions, sink: ReplicaSink, owner: Owner) {
     this.#options = options;
-    this.#syncState = syncState;
     this.#sink = sink;
     this.#owner = owner;
   }
@@ -95,33 +94,14 @@ export class Tombstones {
     return true;
   }
 
-  /** Makes old active tombstones dormant, and returns the dormant ones that have expired. O(tombstones). */
-  expire(now: number): Slot[] {
+  /** Makes old active tombstones dormant, and drops the dormant ones that have expired. O(tombstones). */
+  sweep(now: number): void {
     for (const slot of this.active) this.retire(slot, now);
-    return [...this.dormant.values()].filter((slot) => this.#hasExpired(slot, now));
-  }
-
-  /** Garbage-collects expired tombstones, except those that were replaced or reactivated in the meantime. */
-  collect(
-    slots: readonly Slot[],
-    now: number,
-    { raisesHorizon = true }: { raisesHorizon?: boolean } = {},
-  ): void {
-    for (const slot of slots) {
-      const { key } = slot.entry;
-      if (this.dormant.get(key) !== slot || !this.#hasExpired(slot, now)) continue;
-      this.dormant.delete(key);
+    for (const slot of this.dormant.values()) {
+      if (!this.#hasExpired(slot, now)) continue;
       this.#counts.forgotten_total++;
-      if (raisesHorizon) this.forget(key, slot.entry);
-      else this.#sink.record({ record: { $case: "gone", value: key } });
+      this.#owner.drop(slot.entry);
     }
-  }
-
-  /** Garbage-collects an entry. The horizon is recorded first, so that a crash between the two records cannot lose it. */
-  forget(key: string, horizon: Time): void {
-    this.#syncState.forget(horizon);
-    this.#sink.record(this.#syncState.forgottenRecord());
-    this.#sink.record({ record: { $case: "gone", value: key } });
   }
 
   metrics(): Readonly<Record<string, number>> {
@@ -131,7 +111,7 @@ export class Tombstones {
   #makeDormant(slot: Slot, now: number): void {
     this.dormant.set(slot.entry.key, slot);
     const value = { entry: withAge(slot, now), dormant: true };
-    this.#sink.record({ record: { $case: "entry", value } });
+    this.#sink.record({ record: { $case: "stored", value } });
   }
 
   #hasExpired(slot: Slot, now: number): boolean {

@@ -2,9 +2,7 @@ import { jsonCodec, simulate, World } from "@coterie/simulation";
 import { depth } from "@coterie/test-support";
 import test from "ava";
 import { suite } from "../../simulation/gossip-map-join.suite.ts";
-import { Collector } from "../../src/core/map/collector.ts";
 import { createReplicatedMap } from "../../src/index.ts";
-import { exchange, node, sweep, write } from "../support/map-nodes.ts";
 
 /** Maps whose tombstones last two seconds. A test may change `lists`, which has each node's peers. */
 function maps(lists, options = {}) {
@@ -58,7 +56,7 @@ test("a node that has never had peers keeps no tombstones, and later neither era
 });
 
 for (const mode of ["push-pull", "push", "pull"])
-  test(`a node whose peers have gone keeps no tombstones, and a returning peer discards and warns: ${mode}`, async (t) => {
+  test(`a node whose peers have gone keeps no tombstones, and a returning peer drops its deleted values: ${mode}`, async (t) => {
     const lists = { a: "b", b: "a" };
     const { world, set, expire, shown, warnings } = maps(lists, { a: { mode }, b: { mode } });
     await set("a", "xyz");
@@ -73,12 +71,11 @@ for (const mode of ["push-pull", "push", "pull"])
     world.crash("a");
     for (const id of world.ids) world.start(id);
     await world.runFor(2_000);
-    t.deepEqual([shown(), warnings.length], [["x", "x"], 1]);
-    t.regex(warnings[0], /^b .*discarded 2 old values that a does not have/);
+    t.deepEqual([shown(), warnings], [["x", "x"], []]);
   });
 
-test("after a clock was ahead, a new node loses a write before its first sync, and keeps one after it", async (t) => {
-  const { world, set, expire, shown, warnings } = maps({ a: "b", b: "a", c: "ab" });
+test("after a clock was ahead, a new node keeps its writes before and after its first sync", async (t) => {
+  const { world, set, expire, shown } = maps({ a: "b", b: "a", c: "ab" });
   world.crash("c");
   world.wipe("c");
   world.jump("a", 3_600_000);
@@ -90,8 +87,67 @@ test("after a clock was ahead, a new node loses a write before its first sync, a
   t.true(await world.until(() => world.node("c").metrics().syncs_completed_total > 0, 5_000));
   await set("c", "q");
   await world.runFor(3_000);
-  t.deepEqual(shown(), ["q", "q", "q"]);
-  t.regex(warnings.join("\n"), /^c .*discarded 1 old value .*a clock was wrong/m);
+  t.deepEqual(shown(), ["pq", "pq", "pq"]);
+});
+
+test("a new node whose clock is behind keeps its first write", async (t) => {
+  const { world, set, expire, shown } = maps({ a: "b", b: "a", c: "ab" });
+  world.crash("c");
+  await expire("a", "x");
+  world.jump("c", -3_600_000);
+  world.start("c");
+  await set("c", "p");
+  await world.runFor(2_000);
+  world.jump("c", 3_600_000);
+  await world.runFor(2_000);
+  t.deepEqual(shown(), ["p", "p", "p"]);
+});
+
+test("spare nodes whose own tombstone has expired erase nothing", async (t) => {
+  const lists = { a: "b", b: "a", x: "y", y: "x" };
+  const { world, set, expire, shown } = maps(lists);
+  await set("a", "pq");
+  await set("x", "st");
+  await expire("x", "t");
+  for (const id of world.ids) lists[id] = "abxy";
+  await world.runFor(3_000);
+  t.deepEqual(shown(), Array(4).fill("pqs"));
+});
+
+for (const mode of ["push-pull", "push", "pull"])
+  test(`a key stays deleted although all other nodes were replaced: ${mode}`, async (t) => {
+    const options = { mode, certificateMs: 1_000, dormantMs: 1e6 };
+    const { world, set, expire, shown } = maps(
+      { a: "b", b: "a", c: "ab" },
+      { a: options, b: options, c: options },
+    );
+    await set("c", "xy");
+    await world.runFor(2_000);
+    world.crash("c");
+    await expire("a", "x");
+    for (const id of "ab") {
+      world.crash(id);
+      world.wipe(id);
+      world.start(id);
+      await world.runFor(2_000);
+    }
+    world.start("c");
+    await world.runFor(2_000);
+    t.deepEqual(shown(), ["y", "y", "y"]);
+  });
+
+test("a restored node drops what was deleted since its backup, and its new writes spread", async (t) => {
+  const { world, set, expire, shown } = maps({ a: "b", b: "a" });
+  await set("a", "x");
+  const backup = world.backUp("a");
+  await set("a", "y");
+  for (const key of "xy") await expire("a", key);
+  world.crash("a");
+  world.restore("a", backup);
+  world.start("a");
+  await set("a", "pq");
+  await world.runFor(2_000);
+  t.deepEqual(shown(), ["pq", "pq"]);
 });
 
 test("a listed peer that never starts does not stop the garbage collection", async (t) => {
@@ -117,24 +173,7 @@ test("a node that is only pulled from keeps no tombstones after it has lost its 
   t.like(world.node("a").metrics(), { dormant: 0, forgotten_total: 1 });
 });
 
-test("a busy node that is only pulled from collects tombstones, unless it lacks its peer's values", async (t) => {
-  for (const own of ["", "y"]) {
-    const lists = { a: "", b: "" };
-    const { world, set } = maps(lists, { b: { mode: "pull" } });
-    await set("b", own);
-    // The restart ends the rumor, which would deliver the value.
-    world.crash("b");
-    world.start("b");
-    for (let i = 0; i < 16; i++) {
-      await world.call("a", (map) => map.delete(`k${i}`));
-      lists.b = "a";
-      await world.runFor(200);
-    }
-    t.deepEqual([world.node("a").metrics().forgotten_total > 0, world.node("b").size], [!own, own.length]);
-  }
-});
-
-test("a full node that lists no peers erases nothing, and collects once it has room", async (t) => {
+test("a full node that lists no peers erases nothing", async (t) => {
   const { world, set, expire, shown } = maps(
     { a: "", b: "a" },
     { a: { entriesMax: 2 }, b: { mode: "push" } },
@@ -143,7 +182,7 @@ test("a full node that lists no peers erases nothing, and collects once it has r
   await world.runFor(1_000);
   await set("b", "xyz");
   await expire("b", "v");
-  t.deepEqual([shown()[1], world.node("a").metrics().forgotten_total], ["xyz", 0]);
+  t.deepEqual([shown()[1], world.node("a").metrics().forgotten_total], ["xyz", 1]);
   await expire("b", shown()[0][0]);
   t.like(world.node("a").metrics(), { values: 2, dormant: 0 });
 });
@@ -166,14 +205,16 @@ test("a node that only pushes collects tombstones, and later erases none of the 
 });
 
 test("a restart does not make a node keep the dormant tombstones of other nodes", async (t) => {
-  const { world, expire } = maps({ a: "b", b: "a" }, { a: { dormantCopies: 0, dormantMs: 1e6 } });
-  world.crash("b");
-  await expire("a", "x");
-  t.is(world.node("a").metrics().dormant, 1);
+  const { world } = maps({ a: "b", b: "a" }, { a: { dormantCopies: 0, dormantMs: 1e6 } });
+  await world.call("a", (map) => map.delete("x"));
+  await world.runFor(500);
   world.crash("a");
-  for (const id of world.ids) world.start(id);
+  world.start("a");
   await world.runFor(2_000);
-  t.is(world.node("a").metrics().dormant, 0);
+  t.deepEqual(
+    world.ids.map((id) => world.node(id).metrics().dormant),
+    [0, 0],
+  );
 });
 
 test("neither a full node nor a node that knows only the full one erases a value", async (t) => {
@@ -183,37 +224,6 @@ test("neither a full node nor a node that knows only the full one erases a value
   await expire("c", shown()[1][0]);
   t.true(world.node("b").metrics().full_total > 0);
   t.is(world.node("a").size, 4);
-  for (const id of "bc") t.is(world.node(id).metrics().forgotten_total, 0);
-});
-
-test("a stored horizon is withdrawn only if the node has never completed a sync", (t) => {
-  for (const hasSynced of [false, true]) {
-    const a = node("a", { peers: ["b"] });
-    if (hasSynced) exchange(a, node("b"), 0);
-    const tombstone = write(a, "k", null);
-    sweep(a.replica, 10_000);
-    a.replica.withdrawUnfoundedHorizon();
-    t.is(a.replica.syncState.isBeyondHorizon(tombstone), !hasSynced);
-  }
-});
-
-test("after a broken sync, a node reports missing recent values only if it is new or full", (t) => {
-  const isPartial = ({ isNew, ...session }) => {
-    const a = node("a", { peers: ["b"] });
-    if (!isNew) exchange(a, node("b"), 0);
-    const collector = new Collector({ id: "a", peers: ["b", "c"], certificateMs: 1_000 }, a.replica);
-    collector.answered({ peer: "b", oldestFoundMs: 4_900, ...session }, 5_000, 0);
-    return collector.isPartialFor("c");
-  };
-  t.false(isPartial({}));
-  t.true([{ oldestFoundMs: 4_500 }, { isNew: true }, { wasUnable: true }].every(isPartial));
-});
-
-test("dropping a value does not raise the horizon", (t) => {
-  const a = node("a");
-  const value = write(a, "k", "1");
-  a.replica.yield("k");
-  t.deepEqual([a.replica.live, a.replica.syncState.isBeyondHorizon(value)], [0, true]);
 });
 
 test("worlds in which nodes join on thin links: no live value is lost [slow]", async (t) => {
