@@ -19,6 +19,7 @@ export function convertJournal(
   const converted: ReplicaRecord[] = [];
   const later: ReplicaRecord[] = [];
   const entries = new Map<string, StoredEntry>();
+  const deletedValues = new Map<string, StoredEntry>();
   /** The stores with which a sync was complete, the latest last. */
   const peers = new Set<string>();
   let own: string | undefined;
@@ -26,32 +27,32 @@ export function convertJournal(
   for (const each of found) {
     const { record } = each;
     if (record?.$case === "store") own = record.value;
-    else if (record?.$case === "entry") entries.set(record.value.entry!.key, record.value);
-    else if (record?.$case === "forgotten")
+    else if (record?.$case === "entry") {
+      const { key, deleted } = record.value.entry!;
+      const before = entries.get(key);
+      if (deleted && before?.entry?.deleted === false) deletedValues.set(key, before);
+      entries.set(key, record.value);
+    } else if (record?.$case === "forgotten")
       horizon = { wallMs: record.value.horizonWallMs, logical: record.value.horizonLogical };
     else if (record?.$case === "heard") {
       peers.delete(record.value.store);
       if (record.value.store !== "") peers.add(record.value.store);
     } else if (record?.$case === "gone") {
-      const value = entries.get(record.value);
       entries.delete(record.value);
-      // A dropped value proves no deletion, because 1.x also dropped values that its peer had never seen.
-      if (value?.entry?.deleted)
+      // Only a tombstone proves a deletion, because 1.x also dropped values that its peer had never seen.
+      const value = deletedValues.get(record.value);
+      deletedValues.delete(record.value);
+      if (value)
         converted.push(
           { record: { $case: "stored", value } },
-          { record: { $case: "dropped", value: value.entry } },
+          { record: { $case: "dropped", value: value.entry! } },
         );
     } else later.push(each);
   }
   // Without a complete sync, nothing justifies a horizon, and no peer's horizon is about this node's values.
   const stores = own === undefined || (peers.size === 0 && !isAlone) ? [] : [own, ...[...peers].reverse()];
-  const named =
-    peers.size === 0
-      ? ""
-      : stores
-          .slice(0, 1 + namedPeers)
-          .map(nameOf)
-          .join(" ");
+  const names = stores.slice(0, 1 + namedPeers).map(nameOf);
+  const named = peers.size === 0 ? "" : names.join(" ");
   for (const value of entries.values()) {
     if (named !== "" && !value.entry!.deleted) value.entry!.stores = named;
     converted.push({ record: { $case: "stored", value } });

@@ -7,6 +7,9 @@ import type { Entry, Version } from "../gen/replica.ts";
 /** A count has room for this much of a timestamp's logical part. More is only used after a clock was ahead. */
 const logicalMax = 1_023;
 
+/** A doubtful value that was copied this recently is dropped, and stops no map. Its source still has it, and stops instead. */
+export const recentCopyMs = 600_000;
+
 function idOf(text: string): number {
   return -1 - ((murmur3.string!(text, 0x6a09_e667) >>> 12) * 2 ** 32 + murmur3.string!(text, 0x3c6e_f372));
 }

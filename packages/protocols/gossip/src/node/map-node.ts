@@ -383,6 +383,7 @@ class MapNode<Value> implements ReplicatedMap<Value> {
   async [Symbol.asyncDispose](): Promise<void> {
     if (!this.#closed) sendLastMessages(this.#core, this.#channel, this.#host.clock.now());
     this.#driver[Symbol.dispose]();
+    this.#channel[Symbol.dispose]();
     await this.#journal?.[Symbol.asyncDispose]();
   }
 }
@@ -396,7 +397,8 @@ function markingUpkeep(channel: Channel<MapMessage>, core: MapCore): Channel<Map
       core.isUpkeep(message) ? channel.send(to, message, upkeep) : channel.send(to, message),
     receive: (receiver) => channel.receive(receiver),
     drained: (to) => channel.drained(to),
-    [Symbol.dispose]: () => channel[Symbol.dispose](),
+    // A map that has stopped keeps its name until it is closed, because its journal is still open.
+    [Symbol.dispose]() {},
   };
 }
 

@@ -134,7 +134,7 @@ test("a late verdict drops no other write of its key", (t) => {
   const a = node("a");
   const first = write(a, "k", "1");
   write(a, "k", "2");
-  a.replica.obey({ gone: [first], doubtful: [first] });
+  a.replica.obey({ gone: [first], doubtful: [first] }, 0);
   t.deepEqual([shown(a), a.replica.doubted], [{ k: "2" }, undefined]);
 });
 

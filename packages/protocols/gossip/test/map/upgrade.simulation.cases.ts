@@ -102,7 +102,7 @@ for (const mode of ["push-pull", "push", "pull"])
 
 test("a value of 1.x wins against a tombstone of the same millisecond by the usual order", async (t) => {
   const { settled } = upgraded({
-    a: [...member("a", "b"), tombstone("x", -40), tombstone("y", -40), { $case: "gone", value: "x" }],
+    a: [...member("a", "b"), tombstone("x", -40), tombstone("y", -40)],
     b: [...member("b", "a"), entry("x", -40, { logical: 1 }), entry("y", -40, { writer: "b#1" })],
   });
   t.deepEqual(await settled(), ["xy", "xy"]);
@@ -132,6 +132,8 @@ for (const mode of ["push-pull", "push", "pull"])
       world.call("c", (map) => map.set("k", 1)),
       { instanceOf: AwayTooLongError },
     );
+    const second = () => createReplicatedMap(world.host("c"), { peers: [], codec });
+    await t.throwsAsync(world.call("c", second), { name: "ChannelInUseError" });
     t.regex(world.warnings.at(-1).text, /may have deleted "x".*move the folder gossip\/map away/);
     before.c = async ({ disk }) => {
       for (const name of await disk.list(folder)) await disk.remove(`${folder}/${name}`);
@@ -139,6 +141,22 @@ for (const mode of ["push-pull", "push", "pull"])
     restart("c");
     t.deepEqual([await settled(), world.failures], [["k", "k", "k"], []]);
   });
+
+test("a new node that has copied a doubtful value drops it, and only its source stops", async (t) => {
+  const { world, settled, restart } = upgraded({
+    a: [...member("a", "c"), horizon(-35)],
+    c: [...member("c", "a"), entry("x", -50)],
+    n: [],
+  });
+  world.crash("a");
+  t.deepEqual(await settled(), ["x", "x"]);
+  world.crash("c");
+  world.start("a");
+  t.deepEqual(await settled(), ["", ""]);
+  restart("n");
+  world.start("c");
+  t.deepEqual(await settled(), ["", "AwayTooLongError", ""]);
+});
 
 const pair = (...records) => ({
   a: [...member("a", "bc"), ...records],
@@ -168,6 +186,20 @@ const healthy = {
   ],
   "a horizon of a node that has never synced": [
     { ...pair(entry("k", -50)), c: [...member("c", ""), horizon(-35)] },
+    "k",
+  ],
+  "a forgotten deletion whose value is still in the journal": [
+    {
+      ...pair(entry("x", -50), tombstone("x", -40), horizon(-40), { $case: "gone", value: "x" }),
+      c: [...member("c", "ab"), entry("x", -50)],
+    },
+    "",
+  ],
+  "a spare node that has deleted its own value of a key": [
+    {
+      ...pair(entry("k", -45)),
+      x: [...member("x", ""), entry("k", -50), tombstone("k", -40), { $case: "gone", value: "k" }],
+    },
     "k",
   ],
   "a deletion whose tombstone only one node keeps": [

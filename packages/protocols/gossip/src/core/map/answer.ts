@@ -14,7 +14,7 @@ export function answerRequest(
   now: number,
 ): SyncAnswer {
   const { replica, messageBytesMax } = parts;
-  if (request.verdicts) replica.obey(request.verdicts);
+  if (request.verdicts) replica.obey(request.verdicts, now);
   for (const key of request.retired?.keys.slice(0, wantsMax) ?? []) replica.retire(key, now);
   const entries: Entry[] = [];
   const verdicts: Verdicts = { gone: [], doubtful: [] };
