@@ -179,7 +179,7 @@ export class AwayTooLongError extends Error {
 
   constructor(map: string, key: string) {
     super(
-      `Map "${map}" has stopped. Under 1.x, this copy was apart from its peers for longer than tombstones are kept, so they may have deleted ${JSON.stringify(key)}. Stop the node, move the folder gossip/${map} away, and start the node again. It then fetches the map from its peers. To read writes that only this node had, open the moved folder on a host without peers.`,
+      `Map "${map}" has stopped. Under 1.x, this copy was apart from its peers for longer than tombstones are kept, so they may have deleted ${JSON.stringify(key)}. Stop the node, move the folder gossip/${map} away, and start the node again. It then fetches the map from its peers. To read writes that only this node has, first open a copy of its folder on a host without peers.`,
     );
   }
 
