@@ -24,6 +24,7 @@ interface Process {
   readonly shown: Map<string, Write | undefined>;
   /** The values that this process has shown and lost. They are on disk once a later write is. */
   readonly overruled: Set<Write>;
+  hasChanged: boolean;
 }
 
 /** Judges the maps of one world by what their users see. Each value is the index of its write. */
@@ -72,7 +73,7 @@ export class MapJudge {
 
   /** Call after each event of a node. Returns what is wrong. */
   check(id: NodeId, map: ReplicatedMap<number>, except?: (name: string) => void): string | undefined {
-    this.#look(id, map);
+    if (this.#processOf(map).hasChanged) this.#look(id, map);
     for (; this.#excused > 0; this.#excused--) except?.("unseen-write");
     return this.#fault;
   }
@@ -107,9 +108,20 @@ export class MapJudge {
     this.#disks.set(id, copyOf(backup));
   }
 
-  #look(id: NodeId, map: ReplicatedMap<number>): Process {
-    const process = this.#processes.get(map) ?? { shown: new Map(), overruled: new Set() };
+  #processOf(map: ReplicatedMap<number>): Process {
+    const known = this.#processes.get(map);
+    if (known) return known;
+    const process: Process = { shown: new Map(), overruled: new Set(), hasChanged: true };
     this.#processes.set(map, process);
+    map.watch(() => {
+      process.hasChanged = true;
+    });
+    return process;
+  }
+
+  #look(id: NodeId, map: ReplicatedMap<number>): Process {
+    const process = this.#processOf(map);
+    process.hasChanged = false;
     const disk = this.#diskOf(id);
     for (const key of this.#keys) {
       const [before, shown] = [process.shown.get(key), this.#shownBy(map, key)];

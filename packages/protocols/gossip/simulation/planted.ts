@@ -148,7 +148,7 @@ export const planted: readonly PlantedBug[] = [
     "map/replica",
     "entry?.deleted === false && compareEntries(entry, version) === 0",
     "entry?.deleted === false",
-    200,
+    400,
     "gossip-map-away",
   ),
   bug(
