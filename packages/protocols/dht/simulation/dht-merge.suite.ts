@@ -69,8 +69,7 @@ function judge(history: readonly Operation<Call>[]): string | undefined {
     if (lost) return `${key} lacks ${lost.input.item} at ${read.invokedAt} ms, though nothing has deleted it`;
     for (const deletion of deletions.filter((one) => isBefore(one, read))) {
       const deleted = present.find((add) => isBefore(add, deletion));
-      // A write that is concurrent with the deletion can win, together with the items that a replica has merged into it.
-      if (deleted && present.every((add) => isBefore(add, deletion) || isBefore(deletion, add)))
+      if (deleted)
         return `${key} has ${deleted.input.item} at ${read.invokedAt} ms, though it had been deleted before`;
     }
   }

@@ -45,6 +45,8 @@ export class Deployment {
     return {
       copies: 3,
       keepDeletedMs: age ? age / 4 : Number.POSITIVE_INFINITY,
+      // Only an outage in an old world outlasts the tombstones. Elsewhere, a stop fails the node's next call.
+      whenAwayTooLong: age && traits?.outage ? "discard" : "stop",
       repairIntervalMs: age ? age / 48 : 30_000,
       ...(traits?.limit === "bytesMax" && { bytesMax: 400_000 }),
       ...(traits?.limit === "valueBytesMax" && { valueBytesMax: 100_000 }),

@@ -125,4 +125,7 @@ async function writeLargeValues(scene: At): Promise<void> {
   const { world } = scene;
   for (const id of scene.members().slice(0, 3))
     world.on(id, ({ table }) => void table.put("large", [id.padEnd(95_000)]).catch(() => {}));
+  await scene.wait(4 * brieflyMs);
+  // Otherwise `leave()` would throw, because it cannot hand over versions that do not merge.
+  await world.call(scene.members()[0]!, ({ table }) => table.delete("large"));
 }
