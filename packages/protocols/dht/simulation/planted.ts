@@ -104,8 +104,8 @@ export const planted: readonly PlantedBug[] = [
     "discards a tombstone that the lost holder has not received",
     "rebalancing/tombstone-collector.ts",
     { find: "arcs.length > 0 ? replica.excessUntilMs() : undefined", replace: "replica.oldMs" },
-    20,
-    "dht-one-copy",
+    100,
+    "dht-absences",
   ),
   bug(
     "acknowledged-but-not-stored",
@@ -123,7 +123,7 @@ export const planted: readonly PlantedBug[] = [
       find: "isComplete ? foundedAt : 0",
       replace: "isComplete ? Math.min(foundedAt, this.#replica.state.foundedAt || Infinity) : 0",
     },
-    40,
+    60,
     "dht-calm",
   ),
   bug(

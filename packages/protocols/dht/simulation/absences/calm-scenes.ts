@@ -12,7 +12,7 @@ const weeks: Scene = async (operator) => {
 
 const rollingRestart: Scene = async ({ cluster, callers }) => {
   for (const id of cluster.running) {
-    await cluster.world.call(id, ({ table }) => (table as unknown as AsyncDisposable)[Symbol.asyncDispose]());
+    await cluster.world.call(id, async ({ table }) => await table![Symbol.asyncDispose]());
     cluster.crash([id]);
     await callers.write();
     await cluster.start([id]);

@@ -18,7 +18,7 @@ export interface Settings {
 
 /** A table that could not be opened is undefined. Only the `reader` has `items`. */
 export interface Node {
-  readonly table?: DhtNode<Items>;
+  readonly table?: DhtNode<Items> & AsyncDisposable;
   readonly items?: readonly number[];
 }
 

@@ -43,7 +43,8 @@ export class Ledger {
   }
 
   writeOff(next: number): void {
-    for (const write of this.#losses.keys()) this.#writtenOff.getOrInsert(write, next);
+    for (const write of this.#losses.keys())
+      if (!this.#writtenOff.has(write)) this.#writtenOff.set(write, next);
   }
 
   /** The values that some folder must have. */

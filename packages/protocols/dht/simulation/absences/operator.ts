@@ -22,7 +22,7 @@ export class Operator {
   spares(absent: readonly NodeId[] = []): readonly NodeId[] {
     const { world, listed } = this.cluster;
     const all = new Set([...this.#former, ...world.ids]);
-    return [...all.difference(new Set([...listed, ...absent, reader]))];
+    return [...all].filter((id) => ![...listed, ...absent, reader].includes(id));
   }
 
   some(ids: readonly NodeId[], count: number): readonly NodeId[] {
