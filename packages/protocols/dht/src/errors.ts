@@ -80,7 +80,7 @@ export class AwayTooLongError extends Error {
 
   constructor(table: string, key: string) {
     super(
-      `The table "${table}" has stopped on this node, which was away for longer than tombstones are kept, or has an old backup. The other nodes lack its value of ${JSON.stringify(key)}, and may have deleted it. To drop such values and go on, start the table with whenAwayTooLong: "discard". If this node may have the only copies of acknowledged writes, copy its folder first.`,
+      `The table "${table}" has stopped on this node, which was away for longer than tombstones are kept, has an old backup, or has belonged to a second table. The other nodes lack its value of ${JSON.stringify(key)}, and may have deleted it. To drop such values and go on, start the table with whenAwayTooLong: "discard". If this node may have the only copies of acknowledged writes, copy its folder first.`,
     );
   }
 

@@ -62,10 +62,10 @@ export interface DhtOptions<Value> {
   readonly keepDeletedMs?: number;
   /**
    * What a node does with old values that the others lack and may have deleted while it was away. With `stop`, its table stops
-   * with `AwayTooLongError`. With `discard`, it drops them, even if no other node has ever had them. By default, it stops,
-   * unless `keepDeletedMs` is less than 10 days.
+   * with `AwayTooLongError`. With `discard`, it drops them, even if no other node has ever had them. With `auto`, it stops,
+   * unless `keepDeletedMs` is `Infinity` or less than 10 days. Default: `auto`.
    */
-  readonly whenAwayTooLong?: "stop" | "discard";
+  readonly whenAwayTooLong?: "auto" | "stop" | "discard";
   /** Maximum length of a key in characters. Default: 512. */
   readonly keyLengthMax?: number;
   /** Maximum size of an encoded value. Default: 1 MiB. */
@@ -225,7 +225,7 @@ export const optionTable: OptionTable<DhtOptions<unknown>> = {
     ],
   },
   ...common,
-  whenAwayTooLong: { default: "stop", oneOf: ["stop", "discard"] },
+  whenAwayTooLong: { default: "auto", oneOf: ["auto", "stop", "discard"] },
   zoneOf: { default: (id) => id, is: [isFunction, "be a function"] },
   membersIntervalMs: { default: 200 },
   repairIntervalMs: { default: 30_000 },

@@ -30,6 +30,16 @@ export interface TableCoreOptions extends ReplicaOptions, CallRules {
   readonly found: readonly DhtRecord[];
 }
 
+export type TableWarning =
+  /** This node could not store values that it owns and lacks. */
+  | "shortOfRoom"
+  /** With `keepDeletedMs: Infinity`, this node lacks room for its tombstones, so the table drops the oldest. */
+  | "dropsTombstones"
+  /** This node has discarded values that the others may have deleted while it was away. */
+  | "dropsValues"
+  /** Most owners of some keys have failed together. */
+  | "waitsForCopies";
+
 /** Effects of a table besides sending and persisting. */
 export type TableEffect =
   /** A read or write has completed. */
@@ -40,10 +50,7 @@ export type TableEffect =
   | { readonly type: "overloaded"; readonly call: QuorumCall }
   /** All owners have the entries that this node stores, except for those that they cannot merge. `unmerged` is one such key. */
   | { readonly type: "settled"; readonly unmerged?: string | undefined }
-  /** With `keepDeletedMs: Infinity`, this node lacks room for its tombstones, so the table drops the oldest. */
-  | { readonly type: "discarding" }
-  /** This node could not store values that it owns and lacks. */
-  | { readonly type: "shortOfRoom" }
+  | { readonly type: "warning"; readonly kind: TableWarning }
   /** Two versions of this key cannot be merged, so its replicas differ. */
   | { readonly type: "unmerged"; readonly key: string }
   /** Another node has refused this node's value of a key, so the table has stopped here. */

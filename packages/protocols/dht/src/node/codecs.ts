@@ -72,7 +72,7 @@ export function dhtCodec(limits: WireLimits): Codec<DhtMessage> {
         for (const entry of kind.value.entries) checkEntry(entry, limits);
         return;
       case "written":
-        checkTime(kind.value.retryMs);
+        checkTime(kind.value.retryWallMs);
         return kind.value.newer.forEach(checkStamp);
       case "read":
         return;

@@ -52,8 +52,10 @@ export async function createDht<Value = unknown>(
     hasCopies: settings.copies > 1 && !(Array.isArray(members) && members.every((id) => id === host.id)),
   });
   const canBeReplaced = !Array.isArray(members);
-  // With tombstones for minutes, any longer restart would stop a node.
-  const { whenAwayTooLong = settings.keepDeletedMs < defaultKeepDeletedMs ? "discard" : "stop" } = options;
+  // If tombstones can go within minutes, a longer restart would stop a node.
+  const keepsLong = Number.isFinite(settings.keepDeletedMs) && settings.keepDeletedMs >= defaultKeepDeletedMs;
+  const whenAwayTooLong =
+    settings.whenAwayTooLong === "auto" && keepsLong ? "stop" : settings.whenAwayTooLong;
   const core = new DhtCore({
     ...settings,
     ...forCore,

@@ -188,3 +188,50 @@ test("a deletion that has failed on a node that was cut off for long stops no no
   await world.runFor(3_000);
   t.is(await read("n3"), "missing");
 });
+
+test("a node whose clock is slow does not stop for values that have expired while it restarted [slow]", async (t) => {
+  const { world, each, read, stop, start, passDays } = await tableOf(3);
+  await each("n1", (table, key) => table.put(key, ["session"], { ttlMs: 12 * day }));
+  await world.runFor(1_500);
+  await passDays(11.99);
+  await stop("n3");
+  world.jump("n3", -day);
+  for (const days of [0.02, 0.1]) await passDays(days);
+  t.is(world.node("n1").metrics().entries, 0);
+  await start("n3");
+  t.deepEqual([await read("n3"), world.node("n3").metrics().entries], ["missing", 0]);
+});
+
+test("a program that runs for a few seconds each day drops its tombstones", async (t) => {
+  const { world, each, stop, start, passDays } = await tableOf(1);
+  await each("n1", (table, key) => table.delete(key));
+  const left = [];
+  for (const days of [11, 0.01, 1]) {
+    await stop("n1");
+    await passDays(days);
+    await start("n1");
+    left.push(world.node("n1").metrics().entries);
+  }
+  t.deepEqual(left, [keys.length, keys.length, 0]);
+});
+
+test("with a short keepDeletedMs, a returning node discards and warns, but one from a second table stops [slow]", async (t) => {
+  for (const isApart of [false, true]) {
+    const { world, each, read, stop, start, passDays } = await tableOf(3, { keepDeletedMs: day });
+    await stop("n3");
+    if (isApart) {
+      await stop("n1", "n2");
+      world.wipe("n3");
+      await start("n3");
+      await each("n3", (table, key) => table.put(`${key} apart`, ["only copy"]));
+      await stop("n3");
+      await start("n1", "n2");
+    }
+    await each("n1", (table, key) => Promise.all([..."abcde", ""].map((end) => table.delete(key + end))));
+    await world.runFor(1_500);
+    await passDays(2);
+    await start("n3");
+    t.is(await read("n3"), isApart ? "DHT_AWAY_TOO_LONG" : "missing");
+    t.regex(world.warnings.at(-1).text, isApart ? /has stopped/ : /has dropped old values/);
+  }
+});

@@ -39,6 +39,7 @@ class Node {
       repairIntervalMs,
       retryIntervalMs: 100,
       copies: 3,
+      after: 0,
       whenAwayTooLong,
       handoffBytesPerSecond: 100_000,
     };
@@ -78,7 +79,13 @@ class Node {
   }
 
   #answer(peer, { $case, value }) {
-    const table = { foundedAt: peer.state.foundedAt, oldMs: peer.oldMs, complete: [], inherited: [] };
+    const table = {
+      foundedAt: peer.state.foundedAt,
+      oldMs: peer.oldMs,
+      generation: 0,
+      complete: [],
+      inherited: [],
+    };
     if ($case === "compare")
       return { $case: "compared", value: { differences: peer.compare(value.ranges), table } };
     if ($case === "read") return { $case: "held", value: { entries: peer.read(value.keys) } };
@@ -248,7 +255,7 @@ test("an old tombstone reaches an owner that still has the value, and is dropped
   node.round();
   t.deepEqual(keysIn(node.replica), ["k", "young"], "it has only just started");
   passTime(node, 100);
-  node.round();
+  for (let i = 0; i < 2; i++) node.round();
   t.deepEqual(
     [keysIn(node.replica), peers.a.store.get("k").deleted, keysIn(peers.b)],
     [["young"], true, ["k", "young"]],
@@ -465,18 +472,59 @@ test("a new owner is complete only with the horizon, and without a value that it
   t.deepEqual([state(), node.replica.horizons.at(7)], [[["k"], true], 50]);
 });
 
-test("a horizon does not pass a value that this node has no room for, also while its holder restarts", (t) => {
+test("a horizon does not pass a value that this node has no room for", (t) => {
   const large = (key, wallMs) => entryOf(key, wallMs, { value: new Uint8Array(500) });
   const own = member([tombstone("d", 20), tombstone("e", 40)], 5, {}, { bytesMax: 200 });
   const node = new Node(own, {
     a: member([], 5, {}, { bytesMax: 200 }),
     b: pastHorizon(35, [large("k", 30)]),
   });
-  for (const down of ["", "b"]) {
-    passTime(Object.assign(node, { down }), 200);
+  passTime(node, 200);
+  node.round();
+  t.deepEqual([keysIn(own), own.horizons.at(7)], [["e"], 29]);
+});
+
+test("a horizon does not pass a later value that this node has no room for, because its own may expire", (t) => {
+  const own = member([entryOf("k", 10)], 5, {}, { bytesMax: 200 });
+  new Node(own, { a: pastHorizon(35, [entryOf("k", 30, { value: new Uint8Array(500) })]) }, "sa").round();
+  t.is(own.horizons.at(7), 29);
+});
+
+test("a value for which most owners had no room does not stop its holder later, also after a restart", (t) => {
+  for (const recordsOf of [(one) => one.persist([])[0].records, (one) => [...one.journalParts()].flat()]) {
+    const [own, full] = [member(), () => member([], 5, {}, { bytesMax: 0 })];
+    own.copy([entryOf("failed")]);
+    new Node(own, { a: full(), b: full() }).round();
+    const node = new Node(replicaOf([], {}, recordsOf(own)), { a: pastHorizon(50), b: pastHorizon(50) });
+    t.deepEqual(keysIn(node.replica), ["failed"]);
     node.round();
-    t.deepEqual([keysIn(own), own.horizons.at(7)], [["e"], 29]);
+    t.deepEqual([node.events, keysIn(node.replica)], [["settled"], []]);
   }
+});
+
+test("a node takes no horizon from a handoff if it has handed the values on since it got them", (t) => {
+  const after = (handsOn) => {
+    const node = new Node(member([], 0), { a: member(), b: member(), c: member() }, "abc");
+    node.replica.updateState({ foundedAt: 5 });
+    const { generation } = node.rebalancer.answer("f", { ranges: [{ after: 0, upTo: 0, sum: 1 }] }, 0).table;
+    node.replica.copyFrom(5, [entryOf("k")]);
+    if (handsOn) node.round();
+    const handoff = {
+      foundedAt: 5,
+      spans: whole.spans,
+      horizons: pastHorizon(50).horizons.spans,
+      generation,
+    };
+    node.rebalancer.answer("f", { ranges: [], handoff }, node.now);
+    return [keysIn(node.replica), node.replica.horizons.at(7), node.replica.inherited.has(7)];
+  };
+  t.deepEqual(
+    [after(false), after(true)],
+    [
+      [["k"], 50, true],
+      [[], 0, false],
+    ],
+  );
 });
 
 test("old tombstones leave their room to the values that hold them up", (t) => {
@@ -518,10 +566,10 @@ test("a former owner drops a tombstone that a majority has dropped, although it 
 });
 
 test("a replica takes no write that is dated half the retention time ago, or up to its horizon", (t) => {
-  const retryMs = (replica, wallMs) => replica.accept([entryOf("k", wallMs)]).retryMs;
-  t.deepEqual([retryMs(member(), 9_499), retryMs(member(), 9_500)], [9_999, undefined]);
+  const retryWallMs = (replica, wallMs) => replica.accept([entryOf("k", wallMs)]).retryWallMs;
+  t.deepEqual([retryWallMs(member(), 9_499), retryWallMs(member(), 9_500)], [9_999, undefined]);
   t.deepEqual(
-    [retryMs(pastHorizon(20_000), 20_000), retryMs(pastHorizon(20_000), 20_001)],
+    [retryWallMs(pastHorizon(20_000), 20_000), retryWallMs(pastHorizon(20_000), 20_001)],
     [20_001, undefined],
   );
 });

@@ -99,6 +99,27 @@ test("a value that only one running owner has expires, although the other one th
   t.deepEqual(await valuesOf(table, "key", ["n1", "n2"]), [undefined, undefined]);
 });
 
+for (const [geometry, beforeMs] of [
+  ["members", -24 * hour],
+  ["kademlia", 0],
+] as const)
+  test(`${geometry}: nodes that lack a value do not confirm the expiry of its only running holder's wrong clock`, async (t) => {
+    const table = await tableOf({ geometry, nodes: 5, first: 5, copies: geometry === "members" ? 3 : 2 });
+    const { world } = table;
+    const [wrong, restarts, misses] = await table.ask("n1", (node) => node.owners("key"));
+    world.jump(wrong!, beforeMs);
+    if (misses) world.crash(misses);
+    await table.ask(restarts!, (node) => node.put("key", 1, { ttlMs: hour }));
+    world.crash(restarts!);
+    world.jump(wrong!, 24 * hour);
+    if (misses) world.start(misses);
+    await world.runFor(8_000);
+    world.jump(wrong!, -24 * hour - beforeMs);
+    world.start(restarts!);
+    await world.runFor(8_000);
+    t.deepEqual(await valuesOf(table, "key", [restarts!]), [1]);
+  });
+
 test("a read says so if one of two running owners has a clock that is far ahead", async (t) => {
   const table = await tableOf({});
   await table.ask("n1", (node) => node.put("key", 1, { ttlMs: hour }));

@@ -140,9 +140,9 @@ export class ClientCalls {
 
   /** Prepares to repeat a write that replicas have found too old. Returns false if a later call has superseded it. */
   redate(call: QuorumCall): boolean {
-    const { entry, key, number, retryMs } = call;
+    const { entry, key, number, retryWallMs } = call;
     const writes = this.#writes.get(key)!;
-    const follows = laterOf({ wallMs: retryMs!, logical: 0, writer: "" }, writes.boundOf(number))!;
+    const follows = laterOf({ wallMs: retryWallMs!, logical: 0, writer: "" }, writes.boundOf(number))!;
     if (this.#options.merge) writes.again(call, this.entry(key, { ...entry!, since: undefined, follows }));
     else if (writes.acknowledged > number) return false;
     else writes.again(call, this.#inOrder(call, follows, writes));

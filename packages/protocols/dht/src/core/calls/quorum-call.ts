@@ -47,7 +47,7 @@ export class QuorumCall {
    */
   sure: readonly NodeId[] = [];
   /** The earliest date with which a replica would take the write, of those that have found it too old. */
-  retryMs: number | undefined;
+  retryWallMs: number | undefined;
   readonly #rules: CallRules;
   readonly #replies = new Map<NodeId, Answer>();
   /** The replies without those whose values another replica would refuse. */
@@ -122,15 +122,17 @@ export class QuorumCall {
   }
 
   /** A replica has found the write too old. */
-  outdated(node: NodeId, retryMs: number): void {
+  outdated(node: NodeId, retryWallMs: number): void {
     this.#waiting.delete(node);
     this.#outdated++;
-    this.retryMs = Math.min(retryMs, this.retryMs ?? retryMs);
+    this.retryWallMs = Math.min(retryWallMs, this.retryWallMs ?? retryWallMs);
   }
 
-  /** Whether the write can reach a quorum only with a later date. */
-  get isOutdated(): boolean {
-    return this.#outdated > 0 && (!this.isWaiting || this.#outdated > this.width - this.needed);
+  /** Whether the write needs a later date, because too few nodes remain that are likely to reply. */
+  isOutdated(isSilent: (node: NodeId) => boolean): boolean {
+    return (
+      this.#outdated > 0 && (this.#outdated > this.width - this.needed || [...this.#waiting].every(isSilent))
+    );
   }
 
   answered(node: NodeId, status: ReplicaStatus | undefined, said: Pick<Answer, "entry" | "newer">): void {
@@ -197,7 +199,8 @@ export class QuorumCall {
     if (expired.length >= this.needed) return "expired";
     if (objections > 0 || this.#pauses === 0) return "disputed";
     const agrees = ({ wallMs }: Answer): boolean =>
-      wallMs === undefined || expired.every((one) => (one.wallMs ?? 0) + one.leftMs! <= wallMs);
+      wallMs !== undefined &&
+      expired.every((one) => one.wallMs !== undefined && one.wallMs + one.leftMs! <= wallMs);
     const others = this.sure.map((node) => this.#answers.get(node)!).filter((one) => !expired.includes(one));
     return expired.length + others.filter(agrees).length >= this.needed ? "expired" : "disputed";
   }
@@ -248,7 +251,7 @@ export class QuorumCall {
   again(entry: Entry): void {
     // An attempt without a quorum may not have met the entry that overtakes it.
     this.#isSecondRound ||= this.isEnough;
-    this.retryMs = undefined;
+    this.retryWallMs = undefined;
     this.#outdated = 0;
     this.entry = entry;
     this.#replies.clear();

@@ -210,7 +210,8 @@ export class KademliaCore implements TableCore<KademliaMessage> {
     if (this.isLeaving && !this.#hasAskedNeighbours) return;
     const { replica } = this;
     // After many deletions, the tombstones must shrink to their limit without a further write.
-    if (replica.keepsForRoom && replica.limitTombstones()) this.#effects.push({ type: "discarding" });
+    if (replica.keepsForRoom && replica.limitTombstones())
+      this.#effects.push({ type: "warning", kind: "dropsTombstones" });
     const forgottenMs = replica.keepsForRoom ? replica.state.forgottenMs : 0;
     const state = `${replica.store.order} ${this.#router.table.changes} ${this.isLeaving} ${forgottenMs}`;
     const isSettled =
@@ -337,8 +338,8 @@ export class KademliaCore implements TableCore<KademliaMessage> {
     }
     const near = nearestFirst([this.#self, ...search.nearest], call.id).map(({ node }) => node);
     for (const node of call.next(near)) {
-      const { entry, unverified } = search.answers.get(node)?.said ?? this.#entryOf(call.key);
-      call.answered(node, unverified ? undefined : status, { entry });
+      const { entry, unverified, wallMs } = search.answers.get(node)?.said ?? this.#entryOf(call.key);
+      call.answered(node, unverified ? undefined : { ...status, wallMs }, { entry });
     }
     // The value of a more distant node counts, but not toward the quorum.
     for (const node of call.found ? [] : near.slice(call.width)) {
@@ -447,9 +448,10 @@ export class KademliaCore implements TableCore<KademliaMessage> {
   }
 
   /** This node's entry for a key, unless the key may have been deleted during a long absence. */
-  #entryOf(key: string): Pick<Nearby, "entry" | "unverified"> {
+  #entryOf(key: string): Pick<Nearby, "entry" | "unverified" | "wallMs"> {
     const unverified = this.#deletionCheck.has(key);
-    return { entry: unverified ? undefined : this.replica.get(key), unverified };
+    const entry = unverified ? undefined : this.replica.get(key);
+    return { entry, unverified, wallMs: key === "" ? undefined : this.replica.clockFor(key) };
   }
 
   #send(to: NodeId, number: number, kind: Kind): void {

@@ -104,7 +104,9 @@ export class Completeness {
     const all = [own, ...round.tables.values()].filter((one) => one.foundedAt === own.foundedAt);
     const isInDoubt =
       all.some((one) => one.inDoubt) || (roster.absent.length > 0 && !roster.tolerates(round.silent.size));
-    if (!isInDoubt && all.every((one) => one.founding)) return { enough: candidates, few: [] };
+    const missesQuorum = all.some((one) => one.missesQuorum);
+    if (!isInDoubt && !missesQuorum && all.every((one) => one.founding))
+      return { enough: candidates, few: [] };
     const copies = candidates.map(({ arc, compared }): Copies => {
       const replied = [...compared].filter(([node]) => !round.unreachable.has(node));
       const sources = replied.map(([node, foundedAt]) => ({ foundedAt, table: round.tables.get(node) }));
@@ -113,11 +115,11 @@ export class Completeness {
     // An arc without a copy shows that too many nodes are missing, also to a node that never knew them.
     if (isInDoubt || copies.some((one) => one.all === 0))
       return { enough: candidates.filter((_, i) => copies[i]!.complete >= majority(members)), few: [] };
-    if (all.every((one) => !one.missesQuorum)) return { enough: candidates, few: [] };
-    // Inherited copies may all stem from one node.
-    const hasEachWrite = ({ complete, all: held }: Copies): boolean =>
-      Math.min(held, complete + 1) > members - majority(members);
-    const enough = candidates.filter((_, i) => hasEachWrite(copies[i]!));
+    if (!missesQuorum) return { enough: candidates, few: [] };
+    // Inherited copies may all stem from one of the complete ones.
+    const enough = candidates.filter(
+      (_, i) => Math.max(1, copies[i]!.complete) > members - majority(members),
+    );
     return { enough, few: candidates.filter((of) => !enough.includes(of)) };
   }
 

@@ -46,14 +46,17 @@ export class Roster {
     return this.isInDoubt && this.nodes.length - this.absent.length < this.#replica.state.members;
   }
 
-  /** The nodes that were replaced, while some owner may still wait for their copies. */
-  get lost(): readonly NodeId[] {
-    return this.#replica.state.lost?.nodes ?? [];
+  /** The absent nodes, and those that were replaced while some owner may still wait for their copies. */
+  get missing(): readonly NodeId[] {
+    const lost = this.#replica.state.lost?.nodes.filter((node) => this.#isAbsent(node));
+    return lost ? [...new Set([...lost, ...this.absent])] : this.absent;
   }
 
   /** Whether so many nodes have failed together that they may have acknowledged a write by themselves. */
   get missesQuorum(): boolean {
-    return this.lost.length > 0 || this.absent.length >= majority(this.#replica.state.members);
+    const { lost, members } = this.#replica.state;
+    // One that has returned may have lost its disk.
+    return this.missing.length >= (lost?.isQuorum ? 1 : majority(members));
   }
 
   /** Whether all other nodes have left, although some are still listed as members. */
@@ -86,6 +89,10 @@ export class Roster {
     if (!this.isInDoubt) this.#store([...this.absent, ...placement.members]);
   }
 
+  #isAbsent(node: NodeId): boolean {
+    return !this.#placement.members.includes(node) && !this.#placement.isDistant?.(node);
+  }
+
   get #seesQuorum(): boolean {
     return this.#placement.members.length >= majority(this.#replica.state.members);
   }
@@ -98,26 +105,29 @@ export class Roster {
 
   /** Forgets the absent nodes, whose values have been copied. `isOver`: no owner waits for further copies. */
   replace(isOver: boolean): void {
-    const { members } = this.#placement;
-    const all = isOver || !this.missesQuorum ? [] : [...new Set([...this.lost, ...this.absent])];
-    this.#storeLost(all.filter((node) => !members.includes(node)).slice(0, leftMax));
+    const nodes = isOver ? [] : this.missing.slice(0, leftMax);
+    const { lost } = this.#replica.state;
+    if (nodes.length === 0 ? lost !== undefined : nodes.join() !== lost?.nodes.join())
+      this.#replica.updateState({
+        lost: nodes.length === 0 ? undefined : { nodes, isQuorum: this.missesQuorum },
+      });
     this.reset();
-  }
-
-  #storeLost(nodes: NodeId[]): void {
-    if (nodes.join() !== this.lost.join()) this.#replica.updateState({ lost: { nodes } });
   }
 
   /** Forgets the absent nodes, which will not return. */
   acceptLoss(): void {
-    this.#storeLost([]);
-    this.reset();
+    this.replace(true);
     this.#lowerQuorum();
   }
 
   /** Forgets a node that has handed over its values. */
   remove(node: NodeId): void {
     const wasListed = this.nodes.includes(node) || this.#forgotten.delete(node);
+    const { lost } = this.#replica.state;
+    if (lost?.nodes.includes(node))
+      this.#replica.updateState({
+        lost: { nodes: lost.nodes.filter((one) => one !== node), isQuorum: false },
+      });
     this.#left.add(node);
     this.#store(this.nodes);
     this.change(this.#placement);
@@ -134,7 +144,7 @@ export class Roster {
 
   /** A node on a ring tells only its neighbours that it has left. As the gap closes, other nodes list it for a moment. */
   learnLeft(peer: TableStatus): void {
-    for (const node of peer.left?.nodes ?? []) if (this.absent.includes(node)) this.remove(node);
+    for (const node of peer.left?.nodes ?? []) if (this.missing.includes(node)) this.remove(node);
   }
 
   /** A node that had left owns values again. */

@@ -1,6 +1,8 @@
 import type { NodeId } from "@coterie/host";
 import type { Entry, Horizon, TableStatus } from "../../gen/dht.ts";
 import type { Arc, Placement } from "../placement/member-placement.ts";
+import type { RangeSet } from "../placement/range-set.ts";
+import type { Horizons } from "../storage/horizons.ts";
 import type { RangeReplica } from "../storage/range-replica.ts";
 
 /** The comparison of an arc in one round. */
@@ -39,6 +41,9 @@ export class Round {
   readonly order: number;
   /** The replica's `oldMs` when the round began. */
   readonly oldMs: number;
+  /** The replica's complete and inherited ranges then, and its horizons. */
+  readonly held: RangeSet;
+  readonly horizons: Horizons;
   /** Whether it asks the members for their status, also those that share no arc with this node. */
   polls = false;
   hasNotified = false;
@@ -54,6 +59,8 @@ export class Round {
   readonly refused: Map<string, (entry: Entry) => boolean> = new Map();
   /** For this node's tombstones, the number of complete owners that have dropped them. */
   readonly droppedBy: Map<Entry, number> = new Map();
+  /** For this node's values, the number of complete owners that lack them and have no room. */
+  readonly declinedBy: Map<Entry, number> = new Map();
   /** Whether this node could not store a value that it has fetched. */
   isShortOfRoom = false;
 
@@ -68,6 +75,8 @@ export class Round {
     this.isOfAll = isOfAll;
     this.order = replica.store.order;
     this.oldMs = replica.oldMs;
+    this.held = replica.held;
+    this.horizons = replica.horizons;
   }
 
   otherOwners({ owners }: Arc): readonly NodeId[] {

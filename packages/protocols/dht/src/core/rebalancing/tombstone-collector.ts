@@ -1,6 +1,6 @@
 import type { NodeId } from "@coterie/host";
 import type { Horizon } from "../../gen/dht.ts";
-import { isUpTo, straight } from "../identifiers.ts";
+import { straight } from "../identifiers.ts";
 import { type Arc, majority } from "../placement/member-placement.ts";
 import { RangeSet } from "../placement/range-set.ts";
 import { stampOf } from "../storage/entry.ts";
@@ -10,25 +10,17 @@ import type { ArcComparison, Round } from "./round.ts";
 /** After all nodes have stopped for long, one that had missed deletions has this much time to return. */
 const heldMsMax = 3_600_000;
 
-/** An owner has a write that this node could not store. */
-interface Lack {
-  readonly peer: NodeId;
-  readonly arc: Arc;
-  readonly wallMs: number;
-  /** When this node last saw that, by its wall clock. */
-  readonly seenMs: number;
-}
-
 /** Drops old tombstones, and moves the horizons that take their place. INTERNALS.md has the rules. */
 export class TombstoneCollector {
   readonly #replica: RangeReplica;
+  /** The order of the last entry from an earlier run. */
+  readonly #loadedOrder: number;
   /** The store's order at several times of this run, by the wall clock. */
   #marks: { readonly order: number; readonly wallMs: number }[] = [];
-  /** Outlasts a round, because a horizon must not pass such a write while its holder restarts. */
-  #lacks: readonly Lack[] = [];
 
   constructor(replica: RangeReplica) {
     this.#replica = replica;
+    this.#loadedOrder = replica.store.order;
     this.#heldOrder();
   }
 
@@ -48,11 +40,13 @@ export class TombstoneCollector {
   /** Call at the end of each round. Returns whether it has dropped tombstones for room. */
   collect(round: Round, mayDrop: boolean): boolean {
     const replica = this.#replica;
-    this.#noteLacks(round);
+    const { members } = replica.state;
+    for (const [entry, count] of round.declinedBy)
+      if (count > members - majority(members)) replica.markUnacknowledged(entry);
     this.#ageCopies(round);
     const agreed = (mayDrop ? round.comparisons : []).flatMap((of) => {
       const oldMs = this.#agreedOldMs(round, of);
-      return oldMs === undefined ? [] : { of, oldMs, limitMs: Math.min(oldMs, this.#lackedMs(of) - 1) };
+      return oldMs === undefined ? [] : { of, oldMs, limitMs: Math.min(oldMs, lackedMsIn(of) - 1) };
     });
     // A node that was cut off may have old tombstones of failed deletions, which the others must have time to learn.
     if (!mayDrop || (round.isOfAll && agreed.length === 0)) this.#marks = [];
@@ -62,16 +56,20 @@ export class TombstoneCollector {
     this.#endConversion(round, agreed, heldOrder !== undefined);
     const ownMs = replica.keepsForRoom ? (replica.excessUntilMs() ?? 0) : round.oldMs;
     const limits = agreed.map(({ of, limitMs }) => ({ arc: of.arc, limitMs: Math.min(limitMs, ownMs) }));
-    const hasRisen = this.#drop(round, limits, heldOrder ?? 0);
+    const hasRisen = this.#drop(
+      round,
+      limits,
+      heldOrder ?? 0,
+      this.#takeAgedMs(heldOrder === undefined && agreed.length > 0),
+    );
     // A majority refuses these keys' values without this node, which may not own them or may lack room.
     for (const [entry, count] of round.droppedBy)
-      if (count >= majority(replica.state.members) && replica.store.get(entry.key) === entry)
-        replica.drop(entry.key);
+      if (count >= majority(members) && replica.store.get(entry.key) === entry) replica.drop(entry.key);
     return hasRisen && replica.keepsForRoom;
   }
 
-  /** With one copy, a stand-in keeps its tombstones for the lost holder while it has room. That node may never return. */
-  limitStandIn(round: Round, arcs: readonly Arc[]): void {
+  /** With one copy, a node keeps tombstones for absent ones only while it has room, because those may never return. */
+  limitKept(round: Round, arcs: readonly Arc[]): void {
     const replica = this.#replica;
     const excessMs = arcs.length > 0 ? replica.excessUntilMs() : undefined;
     if (excessMs === undefined) return;
@@ -82,7 +80,12 @@ export class TombstoneCollector {
   }
 
   /** Drops the tombstones up to each arc's limit or horizon. Returns whether a horizon has risen. */
-  #drop(round: Round, limits: readonly { arc: Arc; limitMs: number }[], heldOrder: number): boolean {
+  #drop(
+    round: Round,
+    limits: readonly { arc: Arc; limitMs: number }[],
+    heldOrder: number,
+    agedMs: number,
+  ): boolean {
     const replica = this.#replica;
     const { store, horizons } = replica;
     const { oldestTombstoneMs } = store;
@@ -95,7 +98,8 @@ export class TombstoneCollector {
         // An owner that was compared before the tombstone arrived may still have the value.
         if (!entry.deleted || order > round.order) continue;
         const { wallMs } = stampOf(entry);
-        const isDue = wallMs <= limitMs && order <= heldOrder;
+        const isHeld = order <= heldOrder || (order <= this.#loadedOrder && wallMs <= agedMs);
+        const isDue = wallMs <= limitMs && isHeld;
         if (isDue) latestMs = Math.max(latestMs, wallMs);
         if (isDue || wallMs <= horizons.at(id)) keys.push(entry.key);
       }
@@ -124,10 +128,25 @@ export class TombstoneCollector {
     return dates.sort((a, b) => b - a)[majority(Math.max(1, state.members)) - 1];
   }
 
+  get #heldMs(): number {
+    return Math.min(heldMsMax, this.#replica.keptMs / 10);
+  }
+
+  /** The date up to which tombstones were old long enough ago, or 0. Early in a run, it also notes the date for the next. */
+  #takeAgedMs(isEarly: boolean): number {
+    const replica = this.#replica;
+    const { aged } = replica.state;
+    const wallMs = Math.floor(replica.options.wall());
+    if (!isEarly || (aged && Math.abs(wallMs - aged.wallMs) < this.#heldMs)) return 0;
+    const { agreedOldMs: oldMs } = replica;
+    if (replica.store.oldestTombstoneMs <= oldMs) replica.updateState({ aged: { oldMs, wallMs } });
+    return aged?.oldMs ?? 0;
+  }
+
   /** The order of the last entry that this run has had for long enough. Undefined early in the run. */
   #heldOrder(): number | undefined {
-    const { store, options, keptMs } = this.#replica;
-    const [wallMs, heldMs] = [options.wall(), Math.min(heldMsMax, keptMs / 10)];
+    const { store, options } = this.#replica;
+    const [wallMs, heldMs] = [options.wall(), this.#heldMs];
     // The clock may have been set back.
     const marks = this.#marks.map(({ order, wallMs: then }) => ({ order, wallMs: Math.min(then, wallMs) }));
     // Besides the latest mark, about eight are enough.
@@ -136,26 +155,6 @@ export class TombstoneCollector {
     const held = marks.findLastIndex((mark) => wallMs - mark.wallMs >= heldMs);
     this.#marks = marks.slice(Math.max(0, held));
     return marks[held]?.order;
-  }
-
-  #noteLacks(round: Round): void {
-    const { options, keptMs } = this.#replica;
-    const seenMs = options.wall();
-    const owned = round.comparisons.filter(({ isOwned }) => isOwned);
-    const isCurrent = (lack: Lack): boolean =>
-      Math.abs(seenMs - lack.seenMs) < keptMs &&
-      !owned.some((of) => overlap(of.arc, lack.arc) && round.said(of, [lack.peer]).length > 0);
-    const found = owned.flatMap(({ arc, lackedMs }) =>
-      [...lackedMs].flatMap(([peer, wallMs]) =>
-        arc.owners.includes(peer) ? { peer, arc, wallMs, seenMs } : [],
-      ),
-    );
-    this.#lacks = [...this.#lacks.filter(isCurrent), ...found];
-  }
-
-  #lackedMs({ arc, lackedMs }: ArcComparison): number {
-    const earlier = this.#lacks.filter((lack) => overlap(lack.arc, arc)).map(({ wallMs }) => wallMs);
-    return Math.min(...lackedMs.values(), ...earlier);
   }
 
   /** A copy is no longer fresh once all owners have compared it. */
@@ -185,7 +184,7 @@ export class TombstoneCollector {
       ({ of }) => isHeld || this.#syncedOwners(round, of).length + 1 >= replica.state.members,
     );
     replica.raiseHorizons(due.flatMap(({ of, limitMs }) => spansOf(of.arc, Math.min(limitMs, horizonMs))));
-    const done = due.filter(({ of }) => this.#lackedMs(of) > horizonMs);
+    const done = due.filter(({ of }) => lackedMsIn(of) > horizonMs);
     if (done.length === round.placement.arcs.length) replica.updateState({ conversion: undefined });
     else if (isHeld && conversion.contactMs !== undefined) replica.updateState({ conversion: { horizonMs } });
   }
@@ -195,6 +194,7 @@ function spansOf({ after, upTo }: Arc, wallMs: number): Horizon[] {
   return straight(after, upTo).map((span) => ({ ...span, wallMs }));
 }
 
-function overlap(one: Arc, other: Arc): boolean {
-  return isUpTo(one.upTo, other.after, other.upTo) || isUpTo(other.upTo, one.after, one.upTo);
+/** The date of the earliest write in an arc that a peer has, and this node lacks. */
+function lackedMsIn({ lackedMs }: ArcComparison): number {
+  return Math.min(...lackedMs.values());
 }

@@ -3,7 +3,7 @@ import { type Identifier, identifierOf } from "../identifiers.ts";
 import { RangeSet } from "../placement/range-set.ts";
 import { isSameStamp, stampOf } from "./entry.ts";
 import type { StoredEntry } from "./entry-store.ts";
-import { hasExpired } from "./expiry.ts";
+import { expiryOf } from "./expiry.ts";
 import { Horizons } from "./horizons.ts";
 import { precedes } from "./merged-values.ts";
 import { type Outcome, Replica, type ReplicaOptions } from "./replica.ts";
@@ -26,7 +26,11 @@ export class RangeReplica extends Replica implements Ranges {
   served: RangeSet;
   horizons: Horizons;
   /** The `oldMs` of a majority of owners in the last round, which bounds the writes that a slow clock takes. */
-  agreedOldMs = 0;
+  agreedOldMs: number;
+  /** Counts the ranges that this node has given up since its start. */
+  releases = 0;
+  /** The values that were never acknowledged, because most owners had no room. */
+  readonly #unacknowledged: WeakSet<Entry> = new WeakSet();
   /** The keys of values that were copied since their last round with all owners. Their source still has them. */
   readonly freshCopies: Set<string> = new Set();
   /** The date of the earliest write that a copy has added. Each round resets it. */
@@ -39,6 +43,12 @@ export class RangeReplica extends Replica implements Ranges {
     this.inherited = new RangeSet(inherited?.spans);
     this.served = new RangeSet(served?.spans);
     this.horizons = new Horizons(horizons?.spans);
+    this.agreedOldMs = this.horizons.latestMs;
+    const keys = new Set<string>();
+    for (const { kind } of found)
+      if (kind?.$case === "unacknowledged") keys.add(kind.value);
+      else if (kind?.$case === "entry") keys.delete(kind.value.key);
+    for (const key of keys) if (this.store.get(key)) this.#unacknowledged.add(this.store.get(key)!);
   }
 
   /** The complete and the inherited ranges. */
@@ -58,33 +68,25 @@ export class RangeReplica extends Replica implements Ranges {
       inherited: { spans: [...this.inherited.spans] },
       served: { spans: [...this.served.spans] },
       horizons: { spans: [...this.horizons.spans] },
+      ...(this.served.spans.length === 0 && { hasJoinedOlder: undefined }),
     });
   }
 
-  raiseHorizons(added: readonly Horizon[], limitMs?: number): void {
-    const horizons = this.horizons.raised(added, limitMs);
+  raiseHorizons(added: readonly Horizon[]): void {
+    const horizons = this.horizons.raised(added);
     if (horizons !== this.horizons) this.updateRanges({ horizons });
   }
 
-  /** Call before this node drops a value of a range, so that it no longer claims to have all of them. */
-  withdraw(after: Identifier, upTo: Identifier): void {
-    this.updateRanges({
-      complete: this.complete.without(after, upTo),
-      inherited: this.inherited.without(after, upTo),
-      served: this.served.union(this.held.within(after, upTo)),
-      horizons: this.horizons.without(after, upTo),
-    });
-  }
-
-  /** Call before the entries of a range are dropped, because its owners have them. */
-  release(after: Identifier, upTo: Identifier): void {
+  /** Call before entries of a range are dropped. Unless its owners have them all, the rest may still be the last copies. */
+  release(after: Identifier, upTo: Identifier, isHandedOver: boolean): void {
     const { complete, inherited, served, horizons } = this;
+    this.releases++;
     if ([complete, inherited, served, horizons].every((ranges) => ranges.within(after, upTo).length === 0))
       return;
     this.updateRanges({
       complete: complete.without(after, upTo),
       inherited: inherited.without(after, upTo),
-      served: served.without(after, upTo),
+      served: isHandedOver ? served.without(after, upTo) : served.union(this.held.within(after, upTo)),
       horizons: horizons.without(after, upTo),
     });
   }
@@ -103,11 +105,27 @@ export class RangeReplica extends Replica implements Ranges {
     return entry !== undefined && entry.stamp!.wallMs > (this.state.handedOverMs ?? Number.NEGATIVE_INFINITY);
   }
 
-  /** Whether a value may be the last copy of an acknowledged write. */
+  /** Records that a value is on too few owners to have been acknowledged. Their horizons may pass it while this node is down. */
+  markUnacknowledged(entry: Entry): void {
+    if (this.store.get(entry.key) !== entry || this.#unacknowledged.has(entry)) return;
+    this.#unacknowledged.add(entry);
+    this.record({ $case: "unacknowledged", value: entry.key });
+  }
+
+  override *journalParts(): Generator<DhtRecord[]> {
+    const withMark = (record: DhtRecord): DhtRecord[] =>
+      record.kind?.$case === "entry" && this.#unacknowledged.has(record.kind.value)
+        ? [record, { kind: { $case: "unacknowledged", value: record.kind.value.key } }]
+        : [record];
+    for (const part of super.journalParts()) yield part.flatMap(withMark);
+  }
+
+  /** Whether a value may be the last copy of an acknowledged write that should last. */
   mayBeLastCopy({ entry, id }: StoredEntry): boolean {
     const hasServed = this.complete.has(id) || this.inherited.has(id) || this.served.has(id);
     const isSpare = !hasServed || this.freshCopies.has(entry.key) || !this.hasSinceHandover(entry.key);
-    return !isSpare && !hasExpired(entry, this.options.wall());
+    // The tombstone of an expiry has the value's date, so it can go at once, and this node's clock may not show the expiry.
+    return !isSpare && !this.#unacknowledged.has(entry) && expiryOf(entry) === undefined;
   }
 
   /** A younger table has not seen the values of an older one, so its horizons say nothing about them. */
@@ -130,10 +148,10 @@ export class RangeReplica extends Replica implements Ranges {
         precedes(entry.since, this.store.get(entry.key)?.confirmed) &&
         !isSameStamp(entry.since, entry.stamp)
       )
-        return { newer: [], full: false, retryMs: wallMs };
+        return { newer: [], full: false, retryWallMs: wallMs };
       const horizonMs = wallMs <= this.horizons.latestMs ? this.horizonAt(entry.key) : 0;
       if (wallMs > horizonMs && (oldMs === 0 || wallMs > oldMs + this.keptMs / 2)) continue;
-      return { newer: [], full: false, retryMs: Math.max(horizonMs + 1, Math.ceil(oldMs + this.keptMs)) };
+      return { newer: [], full: false, retryWallMs: Math.max(horizonMs + 1, Math.ceil(oldMs + this.keptMs)) };
     }
     if (this.freshCopies.size > 0) for (const { key } of entries) this.freshCopies.delete(key);
     return super.accept(entries);

@@ -73,7 +73,11 @@ export class Replica {
 
   updateState(change: Partial<ReplicaState>): void {
     this.state = { ...this.state, ...change };
-    this.#records.push({ kind: { $case: "state", value: this.state } });
+    this.record({ $case: "state", value: this.state });
+  }
+
+  protected record(kind: DhtRecord["kind"]): void {
+    this.#records.push({ kind });
   }
 
   /** Call before each input. Replaces values by tombstones once the monotonic clock shows that they have expired. */
@@ -89,6 +93,12 @@ export class Replica {
     const deadline = this.store.expiries.get(key);
     if (deadline !== undefined && deadline <= this.#now) this.#put(tombstoneOf(this.store.get(key)!));
     return this.store.get(key);
+  }
+
+  /** The wall clock for a reply about a key. Undefined while the monotonic clock measures its time to live, and knows better. */
+  clockFor(key: string): number | undefined {
+    const isMeasured = Number.isFinite(this.store.expiries.get(key));
+    return isMeasured ? undefined : Math.max(0, Math.floor(this.options.wall()));
   }
 
   /** The keys of values that have expired only by the wall clock, which may be wrong. */
@@ -192,13 +202,13 @@ export class Replica {
   }
 
   #put(entry: Entry): void {
-    if (this.store.put(entry)) this.#records.push({ kind: { $case: "entry", value: entry } });
+    if (this.store.put(entry)) this.record({ $case: "entry", value: entry });
   }
 
   drop(key: string): void {
     if (this.store.get(key) === undefined) return;
     this.store.drop(key);
-    this.#records.push({ kind: { $case: "dropped", value: key } });
+    this.record({ $case: "dropped", value: key });
   }
 
   /** Returns as many of the keys' entries as fit into one message, but at least one. */

@@ -1,4 +1,4 @@
-import { type Dot, type Entry, type Sibling, Siblings, type WriterIds } from "../../gen/dht.ts";
+import { type Dot, type Entry, type Sibling, Siblings } from "../../gen/dht.ts";
 import { type Content, type Merge, stampOf } from "./entry.ts";
 import { FailedWrites } from "./failed-writes.ts";
 
@@ -133,7 +133,7 @@ export function mayUse(uses: Uses, number: number, hasConflict = false): boolean
 export class Dots {
   readonly failed: FailedWrites = new FailedWrites();
   readonly #node: string;
-  #start: string;
+  readonly #start: string;
   readonly #writes: Map<string, Writes> = new Map();
   /** The last number by writer id and key, in two generations. */
   #recent: Map<string, number> = new Map();
@@ -141,6 +141,7 @@ export class Dots {
   #last = 0;
   /** All failed writes from this number on are remembered. New ids contain it, because an emptied node repeats its epochs. */
   #since = 0;
+  #resumed: number | undefined;
 
   /** `epoch` counts the restarts of the node, and `opening` the earlier openings of the table in this epoch. */
   constructor(node: string, epoch: number, opening = 0) {
@@ -148,15 +149,21 @@ export class Dots {
     this.#start = opening > 0 ? `${epoch}-${opening}` : `${epoch}`;
   }
 
-  /** The ids with which the next start can go on. Undefined if a write has failed or is open, which that start would not know. */
-  get resumable(): WriterIds | undefined {
-    const isClean = this.#since > 0 && this.#writes.size === 0 && this.failed.isEmpty;
-    return isClean ? { start: this.#start, since: this.#since } : undefined;
+  /** The number since which no id has had a failed write. Undefined if one has failed or is open, or there is none. */
+  get cleanSince(): number | undefined {
+    const isClean = this.#writes.size === 0 && this.failed.isEmpty;
+    return (isClean && (this.#resumed ?? this.#since)) || undefined;
   }
 
-  /** Goes on with the ids of the last start, so that restarts do not lengthen the vectors. */
-  resume({ start, since }: WriterIds): void {
-    if (this.#since === 0) [this.#start, this.#since] = [start, since];
+  /** Goes on with the ids that began at the last start's `cleanSince` or later, so that restarts do not lengthen the vectors. */
+  resume(cleanSince: number): void {
+    this.#resumed = cleanSince;
+  }
+
+  /** Only keys whose entry shows such an id use it again, because the memory of acknowledged writes has ended. */
+  #isResumed(name: string): boolean {
+    if (this.#resumed === undefined || this.failed.forgotten > 0) return false;
+    return Number.parseInt(name.split(".").at(-2) ?? "", 36) >= this.#resumed;
   }
 
   /** Call before a write reads the current entry. */
@@ -179,7 +186,7 @@ export class Dots {
       const uses = {
         latest: Math.max(there.get(name) ?? 0, last.get(name) ?? 0, recalled),
         seen: seen.get(name) ?? 0,
-        isTracked: name.startsWith(prefix) || recalled >= this.#since,
+        isTracked: name.startsWith(prefix) || recalled >= this.#since || this.#isResumed(name),
         isBlocked: about.keepsUnseen === true && this.failed.blocks(key, name, seen),
       };
       return mayUse(uses, this.#last, about.hasConflict);
