@@ -165,7 +165,7 @@ export const planted: readonly PlantedBug[] = [
     "tombstones-go-at-a-start",
     "drops old tombstones right after a start, before a node that has missed them returns",
     "rebalancing/tombstone-collector.ts",
-    { find: " && order <= heldOrder", replace: "" },
+    { find: "isHeld = order <= heldOrder", replace: "isHeld = true" },
     100,
     "dht-absences",
   ),
