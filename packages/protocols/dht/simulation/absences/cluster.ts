@@ -55,6 +55,8 @@ export class Cluster {
   readonly story: string[] = [];
   /** The error that the clock of n1 gets before the next days pass. */
   nextErrorMs: number | undefined;
+  /** When the clock of n1 was last set back, in world time. */
+  setBackAt = 0;
   #errorMs = 0;
   #skippedMs = 0;
 
@@ -155,6 +157,7 @@ export class Cluster {
   setClockError(ms: number): void {
     if (ms !== this.#errorMs) this.note(`the clock of n1 is off by ${ms / realDayMs} real days`);
     if (ms !== 0) this.stage.count("wrong clock");
+    if (ms < this.#errorMs) this.setBackAt = this.world.now;
     this.world.jump("n1", ms - this.#errorMs);
     [this.#errorMs, this.nextErrorMs] = [ms, undefined];
   }
