@@ -96,6 +96,7 @@ export const suite: Suite<Node, Step> = {
     perform: () => undefined,
   },
   exceptions: {
+    "inherited-expiry": "A value expired late, after it was copied from a node whose clock was set back.",
     "clock-order":
       "With a wrong clock, a stand-in's write and a lost holder's write were ordered by their dates.",
     "stand-in-room": "With one copy, a key returned after its stand-in had no room for the tombstone.",

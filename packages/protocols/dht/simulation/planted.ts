@@ -241,7 +241,7 @@ export const planted: readonly PlantedBug[] = [
     "acknowledges a write that a slow clock has dated long ago",
     "storage/range-replica.ts",
     { find: "oldMs === 0 || wallMs >", replace: "oldMs >= 0 || wallMs >" },
-    100,
+    200,
     "dht-absences",
   ),
   bug(

@@ -128,9 +128,17 @@ export class Callers {
     this.#reads.set(key, { seen, next: this.next });
     const fault = this.ledger.judge(key, items, [nowMs, this.#cluster.nowMs], stage.except);
     if (fault && agreed.includes(this.returning!)) stage.except("returning-holder");
+    else if (fault?.endsWith("expired") && this.#mayInherit(key, items[0]!, agreed))
+      stage.except("inherited-expiry");
     else if (fault)
       throw this.violation("history", key, `${fault}. ${id} has read [${items}] from ${agreed}.`);
     return items;
+  }
+
+  /** Whether a value is older than a backward jump of n1's clock, and a node that may have copied it from n1 has replied. */
+  #mayInherit(key: string, item: number, agreed: readonly NodeId[]): boolean {
+    const { atMs, holders = [] } = this.ledger.of(key).find(({ number }) => number === item)!;
+    return atMs <= this.#cluster.setBackAt && agreed.some((id) => id !== "n1" && !holders.includes(id));
   }
 
   /** Without `bytes`, it deletes the key. */
@@ -160,6 +168,8 @@ export class Callers {
         deletes,
         replacesBelow,
         isAcknowledged: holders !== undefined,
+        holders,
+        atMs: cluster.world.now,
         expiry: ttlMs
           ? { fromMs: nowMs + ttlMs - expiryMarginMs, untilMs: cluster.nowMs + ttlMs + expiryMarginMs }
           : undefined,

@@ -8,6 +8,9 @@ export interface Write {
   /** It replaces the key's writes with lower numbers than this. */
   readonly replacesBelow: number;
   readonly isAcknowledged: boolean;
+  readonly holders: readonly string[] | undefined;
+  /** When its call ended, in world time. */
+  readonly atMs: number;
   /** The true times between which its value expires. */
   readonly expiry: { readonly fromMs: number; readonly untilMs: number } | undefined;
   readonly text: string;
