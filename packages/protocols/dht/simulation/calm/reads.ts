@@ -80,7 +80,7 @@ function findLost(
   return lost && `without the item of ${describe(lost)}`;
 }
 
-/** A removed item does not return. With `merge`, a put that is concurrent with the deletion, or has failed, may keep it. */
+/** A removed item does not return. With `merge`, a put that may have missed the deletion during a change may keep it. */
 function findReplaced(
   read: Op,
   sources: readonly Op[],
@@ -89,10 +89,7 @@ function findReplaced(
   mayBeOld: (call: Op) => boolean,
 ): string | undefined {
   const isContested = (removal: Op): boolean =>
-    writes.some(
-      (put) =>
-        put.input.op === "put" && !precedes(put, removal) && (!precedes(removal, put) || mayBeOld(put)),
-    );
+    writes.some((put) => put.input.op === "put" && !precedes(put, removal) && mayBeOld(put));
   const isSure = (removal: Op): boolean =>
     putsReplace ? !mayBeOld(removal) : removal.input.op === "delete" && !isContested(removal);
   for (const source of sources) {

@@ -120,6 +120,18 @@ for (const [geometry, beforeMs] of [
     t.deepEqual(await valuesOf(table, "key", [restarts!]), [1]);
   });
 
+test("a failed put that one owner has expires, although only the wall clocks have moved", async (t) => {
+  const table = await tableOf({});
+  const { world } = table;
+  const heal = world.partition(["n1"], ["n2", "n3"]);
+  await t.throwsAsync(table.ask("n1", (node) => node.put("key", 1, { ttlMs: hour, timeoutMs: 100 })));
+  await world.runFor(60_000);
+  for (const id of world.ids) world.jump(id, 2 * hour);
+  heal();
+  await world.runFor(10_000);
+  t.deepEqual(await valuesOf(table, "key", ["n1"]), [undefined]);
+});
+
 test("a read says so if one of two running owners has a clock that is far ahead", async (t) => {
   const table = await tableOf({});
   await table.ask("n1", (node) => node.put("key", 1, { ttlMs: hour }));

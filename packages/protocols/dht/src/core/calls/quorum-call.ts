@@ -36,6 +36,8 @@ export class QuorumCall {
   readonly quorums: Map<NodeId, number> = new Map();
   /** Number of replicas to ask at a time. */
   width: number;
+  /** The number of the key's owners, if no other nodes' replies count. */
+  owners: number = Number.POSITIVE_INFINITY;
   /** How long the caller waits, and until when. */
   timeoutMs: number = Number.POSITIVE_INFINITY;
   deadline: number = Number.POSITIVE_INFINITY;
@@ -185,7 +187,7 @@ export class QuorumCall {
 
   /**
    * Whether the value that a read has found has expired. One clock may be wrong, so that needs a quorum. Replicas that lack the
-   * value count once all were asked, if none objects and their clocks are no earlier than the expiry.
+   * value count once all were asked, if none objects. Unless all owners have replied, their clocks must have passed the expiry.
    */
   get #expiry(): "no" | "expired" | "disputed" {
     const latest = this.#expires ? this.#latest(undefined) : undefined;
@@ -198,6 +200,7 @@ export class QuorumCall {
     if (objections >= this.needed || (objections > 0 && expired.length === 0)) return "no";
     if (expired.length >= this.needed) return "expired";
     if (objections > 0 || this.#pauses === 0) return "disputed";
+    if (this.sure.length >= Math.max(this.owners, this.needed)) return "expired";
     const agrees = ({ wallMs }: Answer): boolean =>
       wallMs !== undefined &&
       expired.every((one) => one.wallMs !== undefined && one.wallMs + one.leftMs! <= wallMs);

@@ -52,7 +52,8 @@ export class TombstoneCollector {
     if (!mayDrop || (round.isOfAll && agreed.length === 0)) this.#marks = [];
     const heldOrder = this.#heldOrder();
     if (!mayDrop) return false;
-    if (agreed.length > 0) replica.agreedOldMs = Math.max(...agreed.map(({ oldMs }) => oldMs));
+    const agreedOldMs = Math.max(0, ...agreed.map(({ oldMs }) => oldMs));
+    if (agreed.length > 0) replica.agreeOn(agreedOldMs);
     this.#endConversion(round, agreed, heldOrder !== undefined);
     const ownMs = replica.keepsForRoom ? (replica.excessUntilMs() ?? 0) : round.oldMs;
     const limits = agreed.map(({ of, limitMs }) => ({ arc: of.arc, limitMs: Math.min(limitMs, ownMs) }));
@@ -60,7 +61,7 @@ export class TombstoneCollector {
       round,
       limits,
       heldOrder ?? 0,
-      this.#takeAgedMs(heldOrder === undefined && agreed.length > 0),
+      heldOrder === undefined && agreed.length > 0 ? this.#takeAgedMs(agreedOldMs) : 0,
     );
     // A majority refuses these keys' values without this node, which may not own them or may lack room.
     for (const [entry, count] of round.droppedBy)
@@ -132,13 +133,12 @@ export class TombstoneCollector {
     return Math.min(heldMsMax, this.#replica.keptMs / 10);
   }
 
-  /** The date up to which tombstones were old long enough ago, or 0. Early in a run, it also notes the date for the next. */
-  #takeAgedMs(isEarly: boolean): number {
+  /** For a run that is too young to hold tombstones: the date up to which an earlier run has found them old, or 0. */
+  #takeAgedMs(oldMs: number): number {
     const replica = this.#replica;
     const { aged } = replica.state;
     const wallMs = Math.floor(replica.options.wall());
-    if (!isEarly || (aged && Math.abs(wallMs - aged.wallMs) < this.#heldMs)) return 0;
-    const { agreedOldMs: oldMs } = replica;
+    if (aged && Math.abs(wallMs - aged.wallMs) < this.#heldMs) return 0;
     if (replica.store.oldestTombstoneMs <= oldMs) replica.updateState({ aged: { oldMs, wallMs } });
     return aged?.oldMs ?? 0;
   }

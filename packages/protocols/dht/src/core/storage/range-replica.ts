@@ -19,6 +19,8 @@ interface Ranges {
   readonly horizons: Horizons;
 }
 
+const lagMsMax = 1_000;
+
 /** The replica of a node that owns ranges of keys. It knows in which of them it has all values, and up to which date. */
 export class RangeReplica extends Replica implements Ranges {
   complete: RangeSet;
@@ -26,7 +28,9 @@ export class RangeReplica extends Replica implements Ranges {
   served: RangeSet;
   horizons: Horizons;
   /** The `oldMs` of a majority of owners in the last round, which bounds the writes that a slow clock takes. */
-  agreedOldMs: number;
+  #agreedOldMs: number;
+  /** Whether this node's clock was behind that majority in this run, so that it may have dated expiries too early. */
+  #hasLagged = false;
   /** Counts the ranges that this node has given up since its start. */
   releases = 0;
   /** The values that were never acknowledged, because most owners had no room. */
@@ -43,7 +47,7 @@ export class RangeReplica extends Replica implements Ranges {
     this.inherited = new RangeSet(inherited?.spans);
     this.served = new RangeSet(served?.spans);
     this.horizons = new Horizons(horizons?.spans);
-    this.agreedOldMs = this.horizons.latestMs;
+    this.#agreedOldMs = this.horizons.latestMs;
     const keys = new Set<string>();
     for (const { kind } of found)
       if (kind?.$case === "unacknowledged") keys.add(kind.value);
@@ -59,6 +63,22 @@ export class RangeReplica extends Replica implements Ranges {
   /** Tombstones go in rounds, so they stay for at least two. */
   override get keptMs(): number {
     return Math.max(super.keptMs, 2 * this.options.repairIntervalMs);
+  }
+
+  agreeOn(oldMs: number): void {
+    this.#agreedOldMs = oldMs;
+    this.#compareClock();
+  }
+
+  /** Returns the later one of this node's `oldMs` and the majority's. */
+  #compareClock(): number {
+    const { oldMs } = this;
+    this.#hasLagged ||= this.#agreedOldMs > oldMs + lagMsMax;
+    return Math.max(oldMs, this.#agreedOldMs);
+  }
+
+  override clockFor(key: string): number | undefined {
+    return super.clockFor(this.#hasLagged ? key : undefined);
   }
 
   updateRanges(change: Partial<Ranges>): void {
@@ -139,7 +159,7 @@ export class RangeReplica extends Replica implements Ranges {
    * round can raise a horizon beyond it.
    */
   override accept(entries: readonly Entry[]): Outcome {
-    const oldMs = Math.max(this.oldMs, this.agreedOldMs);
+    const oldMs = this.#compareClock();
     for (const entry of entries) {
       const { wallMs } = stampOf(entry);
       // A put that has read the key before its deletion still has the deleted value's `since`.

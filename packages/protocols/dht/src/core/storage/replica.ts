@@ -96,8 +96,8 @@ export class Replica {
   }
 
   /** The wall clock for a reply about a key. Undefined while the monotonic clock measures its time to live, and knows better. */
-  clockFor(key: string): number | undefined {
-    const isMeasured = Number.isFinite(this.store.expiries.get(key));
+  clockFor(key?: string): number | undefined {
+    const isMeasured = key !== undefined && Number.isFinite(this.store.expiries.get(key));
     return isMeasured ? undefined : Math.max(0, Math.floor(this.options.wall()));
   }
 
