@@ -224,11 +224,6 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
     if (rumor && this.#hotBytes > messageBytesMax && bytesOf(rumor.item) >= largeBytesMin) this.#end(id);
   }
 
-  /** Ends all rumors. */
-  clear(): void {
-    for (const id of this.#hot.keys()) this.#end(id);
-  }
-
   /** Sends the rumors that would end with this node, without waiting for their turn. */
   flush(now: number = this.#now): void {
     this.#skipped.close(now);
@@ -296,8 +291,8 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
       } else this.#counts.known_total++;
     }
     if (ids.length === 0) return;
-    this.#reportLateLoss(ids.filter((id) => this.#judgeLate(id) === "old").length);
-    const wanted = ids.filter((id) => this.#judgeLate(id) === "new");
+    const { old = [], new: wanted = [] } = Object.groupBy(ids, (id) => this.#judgeLate(id));
+    this.#reportLateLoss(old.length);
     const request = { serial, ids: wanted, uptimeMs: now - startedAt };
     this.#effects.push({ type: "send", to: from, message: { rumors: [], known: [], request } });
   }
