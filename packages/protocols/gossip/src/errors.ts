@@ -169,17 +169,17 @@ export class MapFullError extends Error {
 }
 
 /**
- * A map holds a value from 1.x that its peers may have deleted while this node was away. The map has stopped, and its host goes on.
+ * A map holds a value from 1.x that a peer may have deleted while the two were apart. The map refuses calls, and goes on syncing.
  * - May have happened: no
- * - What to do: Stop the node, move the map's folder away, and start the node again. It then fetches the map from its peers.
+ * - What to do: Start all nodes. If the map does not resume, restart this node with `whenAwayTooLong: "keep"` or `"discard"`.
  */
 export class AwayTooLongError extends Error {
   readonly code = "GOSSIP_AWAY_TOO_LONG";
   override readonly name = "AwayTooLongError";
 
-  constructor(map: string, key: string) {
+  constructor(map: string, { key, peer }: { readonly key: string; readonly peer: string }) {
     super(
-      `Map "${map}" has stopped. Under 1.x, this copy was apart from its peers for longer than tombstones are kept, so they may have deleted ${JSON.stringify(key)}. Stop the node, move the folder gossip/${map} away, and start the node again. It then fetches the map from its peers. To read writes that only this node has, first open a copy of its folder on a host without peers.`,
+      `Map "${map}" has stopped, because ${peer} may have deleted ${JSON.stringify(key)} under 1.x, and has no tombstones of that time. The map resumes if another node knows of the deletion, so start all nodes. Otherwise, restart this node with whenAwayTooLong: "discard" if it was away for long, or with "keep" if ${peer} was.`,
     );
   }
 

@@ -275,6 +275,11 @@ export interface ReplicatedMapOptions<Value> {
    * (`pull`), or does both. Default: `push-pull`.
    */
   readonly mode?: "push" | "pull" | "push-pull";
+  /**
+   * What this node does with a value from 1.x that a peer may have deleted. `stop` refuses calls while the doubt lasts. `keep`
+   * restores the value on all nodes, and `discard` drops it on all nodes. Default: `stop`.
+   */
+  readonly whenAwayTooLong?: "stop" | "keep" | "discard";
   /** How often this node starts a sync, unless the previous one is still running. Default: 1,000. */
   readonly intervalMs?: number;
   /** The shortest wait for a peer's reply during a sync. It grows on slow networks. Default: 1,000. */
@@ -324,6 +329,7 @@ export const mapTable: OptionTable<ReplicatedMapOptions<never>> = {
   name: name("map"),
   durable: { default: true },
   mode: { default: "push-pull", oneOf: ["push", "pull", "push-pull"] },
+  whenAwayTooLong: { default: "stop", oneOf: ["stop", "keep", "discard"] },
   intervalMs: { default: 1_000 },
   answerTimeoutMs: { default: 1_000 },
   rumors: { default: {} },

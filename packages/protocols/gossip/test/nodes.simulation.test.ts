@@ -2,6 +2,7 @@
 import "./damage.simulation.cases.ts";
 import "./deployment.simulation.cases.ts";
 import "./interrupted.simulation.cases.ts";
+import "./map/copies.simulation.cases.ts";
 import "./map/deletions.simulation.cases.ts";
 import "./map/upgrade.simulation.cases.ts";
 import "./map/neighbors.simulation.cases.ts";

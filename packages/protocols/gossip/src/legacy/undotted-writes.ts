@@ -7,9 +7,6 @@ import type { Entry, Version } from "../gen/replica.ts";
 /** A count has room for this much of a timestamp's logical part. More is only used after a clock was ahead. */
 const logicalMax = 1_023;
 
-/** A doubtful value that was copied this recently is dropped, and stops no map. Its source still has it, and stops instead. */
-export const recentCopyMs = 600_000;
-
 function idOf(text: string): number {
   return -1 - ((murmur3.string!(text, 0x6a09_e667) >>> 12) * 2 ** 32 + murmur3.string!(text, 0x3c6e_f372));
 }
@@ -22,6 +19,13 @@ function positionOf({ wallMs, logical }: Time): number {
 const idOfKey = ({ key }: Version): number => idOf(`key ${key}`);
 const idOfMillisecond = ({ key, wallMs }: Version): number => idOf(`millisecond ${wallMs} ${key}`);
 const idOfWrite = (version: Version): number => idOf(`write ${writeId(version)}`);
+const idOfHorizon = (name: string): number => idOf(`store ${name}`);
+const idOfHorizonAt = (name: string, { wallMs }: Time): number => idOf(`store ${name} ${wallMs}`);
+
+/** The run that covers exactly this write. */
+export function runOfWrite(version: Version): Run {
+  return [idOfWrite(version), 0, 1];
+}
 
 /**
  * What the context needs for a write that has lost to `winner`, or else for a tombstone or a dropped value. It covers the key's
@@ -34,7 +38,7 @@ export function runsOf(version: Version, winner?: Version): Run[] {
   const runs: Run[] = [[idOfKey(bound), 0, positionOf(bound) - 1]];
   if (positionOf(version) < positionOf(bound)) return runs;
   if (bound.logical > logicalMax) runs.push([idOfMillisecond(bound), 0, bound.logical]);
-  if (!version.deleted && compareTimes(version, bound) === 0) runs.push([idOfWrite(version), 0, 1]);
+  if (!version.deleted && compareTimes(version, bound) === 0) runs.push(runOfWrite(version));
   return runs;
 }
 
@@ -53,15 +57,27 @@ export function nameOf(store: string): string {
 }
 
 /**
- * 1.x knew only the latest timestamp of the tombstones that it had dropped, its horizon. This run says that values of a store, and
+ * 1.x knew only the latest timestamp of the tombstones that it had dropped, its horizon. These runs say that values of a store, and
  * of that store's peers, may have been deleted if they are dated after `from`, and up to `to`.
  */
-export function horizonRun(store: string, from: Time | undefined, to: Time): Run {
-  return [idOf(`store ${nameOf(store)}`), from ? positionOf(from) : 0, positionOf(to)];
+export function horizonRuns(store: string, from: Time | undefined, to: Time): Run[] {
+  const [name, after] = [nameOf(store), from ? positionOf(from) : 0];
+  if (to.logical < logicalMax) return [[idOfHorizon(name), after, positionOf(to)]];
+  // Later writes share this position.
+  return [
+    [idOfHorizon(name), after, positionOf(to) - 1],
+    [idOfHorizonAt(name, to), 0, to.logical + 1],
+  ];
 }
 
 /** Whether 1.x may have deleted this value, and dropped the tombstone. */
 export function isDoubtful(context: Context, entry: Entry): boolean {
   if (entry.count > 0 || entry.deleted || !entry.stores) return false;
-  return entry.stores.split(" ").some((name) => context.has(idOf(`store ${name}`), positionOf(entry)));
+  return entry.stores
+    .split(" ")
+    .some(
+      (name) =>
+        context.has(idOfHorizon(name), positionOf(entry)) ||
+        context.has(idOfHorizonAt(name, entry), entry.logical + 1),
+    );
 }

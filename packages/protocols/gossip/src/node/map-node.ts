@@ -18,7 +18,7 @@ import { closable, emitWarning, journalExtent, refuseUnknown, requireHost } from
 import { type CompactingJournal, openCompactingJournal } from "@coterie/storage";
 import { linksOf } from "../core/links.ts";
 import { MapCore, type MapMessage, type MapOwn, type Mismatch } from "../core/map/map-core.ts";
-import { latestOf, type Replica } from "../core/map/replica.ts";
+import { type Doubt, fromLastSnapshot, latestOf, type Replica } from "../core/map/replica.ts";
 import {
   AwayTooLongError,
   MapFullError,
@@ -59,7 +59,7 @@ export interface MapVersion {
 
 /**
  * A map that is copied to every node. Reads are local and may be stale; of two writes the later one wins. Each call throws
- * `OptionError` for a key with a lone surrogate. Reads and writes throw `AwayTooLongError` once that has stopped the map.
+ * `OptionError` for a key with a lone surrogate. Reads and writes throw `AwayTooLongError` while that stops the map.
  */
 export interface ReplicatedMap<Value> extends AsyncDisposable {
   /** Number of keys with a value at this node. */
@@ -148,6 +148,24 @@ async function openJournal<Value>(
   return openJournal(host, settings, largest);
 }
 
+/** The usable records of a journal without a complete snapshot. It is new, from 1.x, or an incomplete copy. */
+function salvage<Value>(
+  host: Host,
+  settings: MapSettings<Value>,
+  found: readonly ReplicaRecord[],
+): ReplicaRecord[] {
+  const { name, certificateMs } = settings;
+  const has = (kind: string): boolean => found.some(({ record }) => record?.$case === kind);
+  if (has("stored") && !has("store"))
+    host.warn(
+      `Map "${name}": the folder gossip/${name} lacks files, as a copy of a running node can. The map keeps the entries that are left, and fetches the others from its peers.`,
+    );
+  return convertJournal(
+    found.filter(({ record }) => record?.$case !== "seen"),
+    { id: host.id, wallMs: host.clock.wall(), certificateMs, isAlone: isAlone(host, settings) },
+  );
+}
+
 /** Upper bound of the bytes of a record's key and value. */
 function contentBytes({ record }: ReplicaRecord): number {
   const entry = record?.$case === "stored" || record?.$case === "entry" ? record.value.entry : undefined;
@@ -172,7 +190,6 @@ class MapNode<Value> implements ReplicatedMap<Value> {
   #undecodable = 0;
   #hasWarnedOfDormant = false;
   #closed = false;
-  #away: AwayTooLongError | undefined;
 
   constructor(
     host: Host,
@@ -187,14 +204,12 @@ class MapNode<Value> implements ReplicatedMap<Value> {
     this.#channel = channel;
     this.#writes = new Waiting(host.clock);
     const opening = nextOpening(host, `gossip/map/${settings.name}`);
-    const { records, unwritten } = convertJournal(found, {
-      wallMs: host.clock.wall(),
-      certificateMs: settings.certificateMs,
-      isAlone: isAlone(host, settings),
-    });
+    const complete = fromLastSnapshot(found);
+    const records = complete ?? salvage(host, settings, found);
     this.#core = openCore(host, opening, settings, records);
+    const snapshot = complete ? [] : [...this.#core.replica.records(host.clock.now())];
     // The list would keep replaced entries in memory. The journal repairs itself from it until the first append.
-    this.#persist(unwritten).catch((error: Error) => this.#closed || host.fail(error));
+    this.#persist(snapshot).catch((error: Error) => this.#closed || host.fail(error));
     records.length = 0;
     (found as ReplicaRecord[]).length = 0;
     this.#driver = drive<MapMessage, ReplicaRecord, MapOwn>(host, {
@@ -207,16 +222,15 @@ class MapNode<Value> implements ReplicatedMap<Value> {
       description: { ...mapDescription, label: ["map", settings.name] },
       stopped: () => {
         this.#closed = true;
-        this.#writes.refuseAll(
-          () => new StoppedError({ cause: this.#away ?? host.failed.reason, mayCommit: true }),
-        );
+        this.#writes.refuseAll(() => new StoppedError({ cause: host.failed.reason, mayCommit: true }));
       },
     });
   }
 
-  /** Throws once the map has stopped, because it may hold deleted values. */
+  /** Throws while the map is stopped, because it may hold deleted values. */
   get #replica(): Replica {
-    if (this.#away) throw this.#away;
+    const doubt = this.#core.stoppedBy;
+    if (doubt) throw new AwayTooLongError(this.#settings.name, doubt);
     return this.#core.replica;
   }
 
@@ -314,7 +328,7 @@ class MapNode<Value> implements ReplicatedMap<Value> {
           `Map "${this.#settings.name}": answers keep coming too late, last from ${effect.peer}. Syncs now wait longer. Check the network and that node's load.`,
         );
       case "away":
-        return this.#stopAway(effect.key);
+        return this.#warnOfDoubt(effect.doubt);
       case "mismatch":
         return this.#warnOfMismatch(effect);
       case "clocks":
@@ -328,12 +342,13 @@ class MapNode<Value> implements ReplicatedMap<Value> {
     }
   }
 
-  /** Stops only the map. Its folder keeps the values, and the host's other parts go on. */
-  #stopAway(key: string): void {
-    this.#away = new AwayTooLongError(this.#settings.name, key);
-    this.#host.warn(this.#away.message);
-    sendLastMessages(this.#core, this.#channel, this.#host.clock.now());
-    this.#driver[Symbol.dispose]();
+  #warnOfDoubt(doubt: Doubt | undefined): void {
+    const { name } = this.#settings;
+    this.#host.warn(
+      doubt
+        ? new AwayTooLongError(name, doubt).message
+        : `Map "${name}" has resumed. No value is in doubt any longer.`,
+    );
   }
 
   #warnOfMismatch({ peer, option, found }: Mismatch): void {
@@ -397,7 +412,7 @@ function markingUpkeep(channel: Channel<MapMessage>, core: MapCore): Channel<Map
       core.isUpkeep(message) ? channel.send(to, message, upkeep) : channel.send(to, message),
     receive: (receiver) => channel.receive(receiver),
     drained: (to) => channel.drained(to),
-    // A map that has stopped keeps its name until it is closed, because its journal is still open.
+    // The map keeps its name until it is closed, because its journal is still open.
     [Symbol.dispose]() {},
   };
 }

@@ -37,3 +37,21 @@ test("a small value is still spread after it was overwritten", async (t) => {
   for (let i = 0; i < 3; i++) await world.call("n1", (map) => map.set("k", i));
   t.is(world.node("n1").metrics().rumors_hot, 3);
 });
+
+test("a node deletes a key that it has stored before its keyLengthMax was lowered", async (t) => {
+  const limits = { n1: 256, n2: 256 };
+  const world = new World({
+    seed: 1,
+    nodes: 2,
+    start: (host, peers) =>
+      createReplicatedMap(host, { peers, codec: jsonCodec(), keyLengthMax: limits[host.id] }),
+  });
+  await world.call("n1", (map) => map.set("long", 1));
+  await world.runFor(3_000);
+  limits.n2 = 2;
+  world.crash("n2");
+  world.start("n2");
+  await world.call("n1", (map) => map.delete("long"));
+  await world.runFor(5_000);
+  t.deepEqual([world.node("n2").has("long"), world.warnings], [false, []]);
+});

@@ -17,9 +17,9 @@ function entry(key, days, { deleted = false, logical = 0, writer = "a#1" } = {})
   return { $case: "entry", value: { entry: { key, ...stamp, deleted, value, ageMs: 0 }, dormant: false } };
 }
 const tombstone = (key, days, more) => entry(key, days, { ...more, deleted: true });
-const horizon = (days) => ({
+const horizon = (days, horizonLogical = 0) => ({
   $case: "forgotten",
-  value: { revision: 1, horizonWallMs: todayMs + days * dayMs, horizonLogical: 0 },
+  value: { revision: 1, horizonWallMs: todayMs + days * dayMs, horizonLogical },
 });
 /** The records of a node that has completed syncs with `peers`. */
 const member = (id, peers) => [
@@ -37,9 +37,9 @@ async function writeJournal({ disk }, records) {
   await journal[Symbol.asyncDispose]();
 }
 
-/** Each node first starts on its entry in `journals`, and runs `before` ahead of each later start. */
+/** Each node first starts on its entry in `journals`. */
 function upgraded(journals, options = {}) {
-  const [unwritten, before] = [new Map(Object.entries(journals)), {}];
+  const unwritten = new Map(Object.entries(journals));
   const world = new World({
     seed: 1,
     nodes: Object.keys(journals),
@@ -47,7 +47,6 @@ function upgraded(journals, options = {}) {
     async start(host, peers) {
       if (unwritten.has(host.id)) await writeJournal(host, unwritten.get(host.id));
       unwritten.delete(host.id);
-      await before[host.id]?.(host);
       const small = { treeDepth: 1, valueBytesMax: 100, journalSegmentBytes: 16_384 };
       return createReplicatedMap(host, { peers, codec, ...small, ...options.all, ...options[host.id] });
     },
@@ -72,7 +71,7 @@ function upgraded(journals, options = {}) {
     if (isWiped) world.wipe(id);
     world.start(id);
   }
-  return { world, before, settled, restart };
+  return { world, settled, restart };
 }
 
 for (const mode of ["push-pull", "push", "pull"])
@@ -109,15 +108,16 @@ test("a value of 1.x wins against a tombstone of the same millisecond by the usu
 });
 
 for (const mode of ["push-pull", "push", "pull"])
-  test(`a node that has missed a forgotten deletion stops its map, until its folder is moved away: ${mode}`, async (t) => {
+  test(`a node that has missed a forgotten deletion stops its map, until it discards the value: ${mode}`, async (t) => {
     const current = [horizon(-35), entry("k", -50)];
-    const { world, before, settled, restart } = upgraded(
+    const options = { all: { mode }, c: {} };
+    const { world, settled, restart } = upgraded(
       {
         a: [...member("a", "bc"), ...current],
         b: [...member("b", "ac"), ...current],
         c: [...member("c", "ab"), entry("k", -50), entry("x", -50)],
       },
-      { all: { mode } },
+      options,
     );
     world.crash("c");
     // The horizon outlasts a compaction, a restart and a replacement.
@@ -134,29 +134,96 @@ for (const mode of ["push-pull", "push", "pull"])
     );
     const second = () => createReplicatedMap(world.host("c"), { peers: [], codec });
     await t.throwsAsync(world.call("c", second), { name: "ChannelInUseError" });
-    t.regex(world.warnings.at(-1).text, /may have deleted "x".*move the folder gossip\/map away/);
-    before.c = async ({ disk }) => {
-      for (const name of await disk.list(folder)) await disk.remove(`${folder}/${name}`);
-    };
+    t.regex(world.warnings.at(-1).text, /[ab] may have deleted "x".*whenAwayTooLong/);
+    options.c = { whenAwayTooLong: "discard" };
     restart("c");
     t.deepEqual([await settled(), world.failures], [["k", "k", "k"], []]);
   });
 
-test("a new node that has copied a doubtful value drops it, and only its source stops", async (t) => {
-  const { world, settled, restart } = upgraded({
-    a: [...member("a", "c"), horizon(-35)],
-    c: [...member("c", "a"), entry("x", -50)],
-    n: [],
+for (const mode of ["push-pull", "push", "pull"])
+  test(`a stopped map withholds its value, and resumes when the node with the tombstone starts: ${mode}`, async (t) => {
+    const { world, settled } = upgraded(
+      {
+        a: [...member("a", "cd"), horizon(-35), tombstone("x", -2)],
+        c: [...member("c", "a"), entry("x", -50), entry("u", -1)],
+        d: [...member("d", "a"), horizon(-35)],
+        n: [],
+      },
+      { all: { mode } },
+    );
+    for (const id of "an") world.crash(id);
+    t.deepEqual(await settled(), ["AwayTooLongError", "u"]);
+    world.crash("d");
+    world.start("n");
+    t.deepEqual(await settled(), ["AwayTooLongError", "u"]);
+    for (const id of "ad") world.start(id);
+    t.deepEqual(await settled(), ["u", "u", "u", "u"]);
+    t.regex(world.warnings.at(-1).text, /has resumed/);
   });
+
+for (const [whenAwayTooLong, keys] of [
+  ["keep", "k"],
+  ["discard", ""],
+])
+  test(`one node ends the doubt of a former member for all nodes: ${whenAwayTooLong}`, async (t) => {
+    const options = { a: {} };
+    const { world, settled, restart } = upgraded(
+      { ...pair(entry("k", -50)), c: [...member("c", "ab"), horizon(-35)], n: [] },
+      options,
+    );
+    world.crash("c");
+    await settled();
+    world.start("c");
+    t.deepEqual(await settled(), ["AwayTooLongError", "AwayTooLongError", "", "AwayTooLongError"]);
+    options.a = { whenAwayTooLong };
+    restart("a");
+    t.deepEqual(await settled(), [keys, keys, keys, keys]);
+    options.a = {};
+    for (const id of world.ids) restart(id);
+    t.deepEqual(await settled(), [keys, keys, keys, keys]);
+  });
+
+test("a kept value still loses to a tombstone that arrives later", async (t) => {
+  const { world, settled } = upgraded(
+    {
+      a: [...member("a", "bc"), horizon(-35), tombstone("x", -2)],
+      b: [...member("b", "ac"), horizon(-35)],
+      c: [...member("c", "ab"), entry("x", -50)],
+    },
+    { c: { whenAwayTooLong: "keep" } },
+  );
   world.crash("a");
   t.deepEqual(await settled(), ["x", "x"]);
-  world.crash("c");
   world.start("a");
-  t.deepEqual(await settled(), ["", ""]);
-  restart("n");
-  world.start("c");
-  t.deepEqual(await settled(), ["", "AwayTooLongError", ""]);
+  t.deepEqual(await settled(), ["", "", ""]);
 });
+
+const tornSnapshot = [
+  { $case: "snapshotBegin", value: true },
+  { $case: "seen", value: { latestWallMs: 0, latestLogical: 0 } },
+];
+const stale = {
+  "its holder has never completed a sync": {
+    a: [...member("a", "b"), horizon(-35)],
+    c: [
+      ...member("c", ""),
+      { $case: "heard", value: { peer: "b", store: "", revision: 0 } },
+      entry("x", -50),
+    ],
+  },
+  "a crash has interrupted the peer's first opening": {
+    a: [...member("a", "c"), horizon(-35), ...tornSnapshot],
+    c: [...member("c", "a"), entry("x", -50)],
+  },
+  "a clock was ahead": {
+    a: [...member("a", "c"), horizon(365, 2_000)],
+    c: [...member("c", "a"), entry("x", 365, { logical: 1_999 })],
+  },
+};
+for (const [name, journals] of Object.entries(stale))
+  test(`a value whose deletion was forgotten does not return if ${name}`, async (t) => {
+    t.deepEqual(await upgraded(journals).settled(), ["", "AwayTooLongError"]);
+  });
 
 const pair = (...records) => ({
   a: [...member("a", "bc"), ...records],
@@ -184,6 +251,10 @@ const healthy = {
     },
     "uv",
   ],
+  "a write after the horizon, in the same millisecond of a clock that was ahead": [
+    { ...pair(horizon(365, 2_000)), c: [...member("c", "ab"), entry("u", 365, { logical: 2_001 })] },
+    "u",
+  ],
   "a horizon of a node that has never synced": [
     { ...pair(entry("k", -50)), c: [...member("c", ""), horizon(-35)] },
     "k",
@@ -198,6 +269,13 @@ const healthy = {
   "a spare node that has deleted its own value of a key": [
     {
       ...pair(entry("k", -45)),
+      x: [...member("x", ""), entry("k", -50), tombstone("k", -40), { $case: "gone", value: "k" }],
+    },
+    "k",
+  ],
+  "a spare node that has deleted its own, later value of a key": [
+    {
+      ...pair(entry("k", -55)),
       x: [...member("x", ""), entry("k", -50), tombstone("k", -40), { $case: "gone", value: "k" }],
     },
     "k",

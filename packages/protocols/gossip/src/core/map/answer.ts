@@ -1,3 +1,4 @@
+import type { NodeId } from "@coterie/host";
 import type { Children, Digest, Entry, Leaf, SyncAnswer, SyncRequest, Verdicts } from "../../gen/replica.ts";
 import { answerQueries } from "./context-sync.ts";
 import { entryBytes, versionOf } from "./entry.ts";
@@ -10,11 +11,11 @@ export const wantsMax = 256;
 /** Answers a request from the replica's current state. No state is kept between requests. */
 export function answerRequest(
   request: SyncRequest,
-  parts: { readonly replica: Replica; readonly messageBytesMax: number },
+  parts: { readonly peer: NodeId; readonly replica: Replica; readonly messageBytesMax: number },
   now: number,
 ): SyncAnswer {
-  const { replica, messageBytesMax } = parts;
-  if (request.verdicts) replica.obey(request.verdicts, now);
+  const { peer, replica, messageBytesMax } = parts;
+  if (request.verdicts) replica.obey(request.verdicts, peer, now);
   for (const key of request.retired?.keys.slice(0, wantsMax) ?? []) replica.retire(key, now);
   const entries: Entry[] = [];
   const verdicts: Verdicts = { gone: [], doubtful: [] };

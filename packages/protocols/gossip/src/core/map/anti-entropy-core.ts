@@ -205,7 +205,7 @@ export class AntiEntropyCore implements Core<SyncMessage, never, SlowPeer> {
     this.#counts.answered_total++;
     this.#partners.asked();
     const { messageBytesMax, intervalMs } = this.#options;
-    const answer = answerRequest(request, { replica: this.#replica, messageBytesMax }, now);
+    const answer = answerRequest(request, { peer: from, replica: this.#replica, messageBytesMax }, now);
     if (this.#session?.isCatchingUp) answer.catchingUp = true;
     if (now - this.#replica.unableAt < partialIntervals * intervalMs) answer.partial = true;
     this.#send(from, { $case: "answer", value: answer });

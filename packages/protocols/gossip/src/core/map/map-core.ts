@@ -14,7 +14,7 @@ import {
 } from "./anti-entropy-core.ts";
 import { entryBytes, rumorId } from "./entry.ts";
 import { MapClock } from "./map-clock.ts";
-import { Replica } from "./replica.ts";
+import { type Doubt, Replica } from "./replica.ts";
 
 export type MapMessage = { readonly $case: "rumors"; readonly value: RumorMessage<Entry> } | SyncMessage;
 
@@ -31,8 +31,8 @@ export interface Mismatch {
 export type MapOwn =
   | SlowPeer
   | Mismatch
-  /** This node holds a value of 1.x that its peers may have deleted. The map must stop. */
-  | { readonly type: "away"; readonly key: string }
+  /** The map has stopped for a doubt, or has resumed if there is none. */
+  | { readonly type: "away"; readonly doubt: Doubt | undefined }
   /** The value of a key has changed, or the key was deleted. */
   | { readonly type: "changed"; readonly entry: Entry }
   /** All writes of this node up to this ticket are on its disk. */
@@ -46,7 +46,10 @@ export type MapEffect = Effect<MapMessage, ReplicaRecord, MapOwn>;
 
 export interface MapCoreOptions
   extends Omit<AntiEntropyOptions, "random">,
-    Pick<MapSettings<never>, "dormantMs" | "dormantCopies" | "treeDepth" | "entriesMax" | "driftMaxMs"> {
+    Pick<
+      MapSettings<never>,
+      "dormantMs" | "dormantCopies" | "treeDepth" | "entriesMax" | "driftMaxMs" | "whenAwayTooLong"
+    > {
   /** Node id and epoch, so that writer ids are unique across restarts. */
   readonly writer: string;
   /** See `Replica.opening`. */
@@ -56,6 +59,7 @@ export interface MapCoreOptions
 
 /** Maximum number of peers whose wrong clocks or options are remembered as reported. */
 const apartMax = 20_000;
+/** A doubt has no effect on calls for this many intervals, because another peer may know that the value was deleted. */
 const doubtIntervals = 8;
 
 /**
@@ -76,7 +80,7 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
   /** The mismatches that were reported. */
   readonly #mismatches: Set<string> = new Set();
   #isAhead = false;
-  #stopAt: number | undefined;
+  #isStopped = false;
   #tickets = 0;
   #records: ReplicaRecord[] = [];
   readonly #changes: MapOwn[] = [];
@@ -126,6 +130,11 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
     return Math.min(this.#rumors.deadline, this.#sync.deadline, this.#sweepAt);
   }
 
+  /** The doubt for which the map refuses calls. It goes on syncing, because a peer may still end the doubt. */
+  get stoppedBy(): Doubt | undefined {
+    return this.#isStopped ? this.replica.doubted.values().next().value : undefined;
+  }
+
   /** Sets a key, or deletes it if `value` is `null`. Returns the write's ticket: see the `durable` effect. */
   write(key: string, value: Uint8Array | null, now: number): number {
     const before = this.replica.get(key);
@@ -146,6 +155,7 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
     }
     this.#rumors.advance(now);
     this.#sync.advance(now);
+    this.#watchDoubts(now);
   }
 
   receive(from: NodeId, message: MapMessage, now: number): void {
@@ -155,18 +165,25 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
       this.#clock.peerAgrees = this.#agrees(from, message.value.syncState?.wallMs ?? 0);
       this.#sync.receive(from, this.#checkDepth(from, message), now);
       this.#clock.peerAgrees = false;
-      this.#watchDoubt(now);
+    }
+    this.#watchDoubts(now);
+  }
+
+  #watchDoubts(now: number): void {
+    const { intervalMs, whenAwayTooLong } = this.#options;
+    const { doubted } = this.replica;
+    if (doubted.size === 0) return this.#setStopped(undefined);
+    for (const doubt of doubted.values()) {
+      if (now - doubt.at < doubtIntervals * intervalMs) return;
+      if (whenAwayTooLong === "stop") return this.#setStopped(doubt);
+      this.replica.settle(doubt, whenAwayTooLong, now);
     }
   }
 
-  /** A doubt stops the map only if it lasts, because another peer may know that the value was deleted. */
-  #watchDoubt(now: number): void {
-    const { doubted } = this.replica;
-    if (doubted === undefined) return;
-    this.#stopAt ??= now + doubtIntervals * this.#options.intervalMs;
-    if (now < this.#stopAt) return;
-    if (this.replica.find(doubted)) this.#changes.push({ type: "away", key: doubted.key });
-    this.#stopAt = this.replica.doubted = undefined;
+  #setStopped(doubt: Doubt | undefined): void {
+    if (this.#isStopped === (doubt !== undefined)) return;
+    this.#isStopped = !this.#isStopped;
+    this.#changes.push({ type: "away", doubt });
   }
 
   #checkLimits(peer: NodeId, { $case, value }: MapMessage): void {

@@ -219,7 +219,7 @@ export class Session {
     }
     const asked = new Set(nodes);
     const settled = new Set<number>();
-    if (answer.verdicts) this.#replica.obey(answer.verdicts, now);
+    if (answer.verdicts) this.#replica.obey(answer.verdicts, this.peer, now);
     for (const entry of answer.entries) {
       const merged = this.#replica.mergeSynced(entry, now);
       if (merged === "gone" || merged === "doubtful") this.#verdicts[merged].push(versionOf(entry));

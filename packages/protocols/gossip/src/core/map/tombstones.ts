@@ -20,7 +20,7 @@ export interface ReplicaSink {
 /** An entry as a replica stores it. */
 export interface Slot {
   entry: Entry;
-  /** When a tombstone was last activated, or when this opening has stored a value, by the monotonic clock. */
+  /** For a tombstone: when it was last activated, by the monotonic clock. */
   activatedAt: number;
   /** For a dormant tombstone: other nodes keep it for `dormantMs`, and this one only until its next sweep. */
   isSurplus?: boolean;
