@@ -63,7 +63,7 @@ export interface DhtOptions<Value> {
   /**
    * What a node does with old values that the others lack and may have deleted while it was away. With `stop`, its table stops
    * with `AwayTooLongError`. With `discard`, it drops them, even if no other node has ever had them. With `auto`, it stops,
-   * unless `keepDeletedMs` is `Infinity` or less than 10 days. Default: `auto`.
+   * unless `keepDeletedMs` is `Infinity` or less than 10 days, and the node has not belonged to a second table. Default: `auto`.
    */
   readonly whenAwayTooLong?: "auto" | "stop" | "discard";
   /** Maximum length of a key in characters. Default: 512. */

@@ -138,7 +138,8 @@ export class Callers {
   /** Whether a value is older than a backward jump of n1's clock, and a node that may have copied it from n1 has replied. */
   #mayInherit(key: string, item: number, agreed: readonly NodeId[]): boolean {
     const { atMs, holders = [] } = this.ledger.of(key).find(({ number }) => number === item)!;
-    return atMs <= this.#cluster.setBackAt && agreed.some((id) => id !== "n1" && !holders.includes(id));
+    const hasCopied = (id: NodeId): boolean => !holders.includes(id) || this.#cluster.hasLostDisk.has(id);
+    return atMs <= this.#cluster.setBackAt && agreed.some((id) => id !== "n1" && hasCopied(id));
   }
 
   /** Without `bytes`, it deletes the key. */

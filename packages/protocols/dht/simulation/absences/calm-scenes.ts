@@ -75,6 +75,7 @@ const dayOldBackup: Scene = async (operator) => {
   await cluster.passDays(1);
   cluster.crash([id]);
   cluster.world.restore(id, backup);
+  cluster.hasLostDisk.add(id);
   await operator.bringBack([id]);
   return true;
 };

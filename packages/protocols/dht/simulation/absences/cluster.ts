@@ -57,6 +57,8 @@ export class Cluster {
   nextErrorMs: number | undefined;
   /** When the clock of n1 was last set back, in world time. */
   setBackAt = 0;
+  /** The nodes that have had to copy again what they had acknowledged. */
+  readonly hasLostDisk: Set<NodeId> = new Set();
   #errorMs = 0;
   #skippedMs = 0;
 

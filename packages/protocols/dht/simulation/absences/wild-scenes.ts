@@ -13,6 +13,7 @@ async function replaceOwners(operator: Operator, absent: readonly NodeId[]): Pro
     if (byDisk) {
       cluster.crash([id]);
       cluster.world.wipe(id);
+      cluster.hasLostDisk.add(id);
       cluster.note(`${id} gets an empty disk`);
       await cluster.start([id]);
       await cluster.settle();
@@ -45,6 +46,7 @@ const oldBackup: Scene = async (operator) => {
   if (callers.happens()) await replaceOwners(operator, []);
   if (cluster.world.isUp(id)) cluster.crash([id]);
   cluster.world.restore(id, backup);
+  cluster.hasLostDisk.add(id);
   cluster.note(`${id} is restored`);
   await operator.bringBack([id], true);
   return true;

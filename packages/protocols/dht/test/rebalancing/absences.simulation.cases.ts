@@ -235,3 +235,33 @@ test("with a short keepDeletedMs, a returning node discards and warns, but one f
     t.regex(world.warnings.at(-1).text, isApart ? /has stopped/ : /has dropped old values/);
   }
 });
+
+test("the nodes that know of deletions do not leave before the last one has learned of them [slow]", async (t) => {
+  const members = ["n1", "n2", "n3"];
+  const options = { members: () => members, whenAwayTooLong: "discard" };
+  const { world, each, read, passDays } = await tableOf(3, options);
+  const heal = world.partition(["n3"], ["n1", "n2"]);
+  await each("n1", (table, key) => table.delete(key));
+  await world.runFor(6_000);
+  await passDays(11);
+  await world.runFor(6_000);
+  heal();
+  for (const id of ["n1", "n2"]) {
+    await world.call(id, (table) => table.leave());
+    world.crash(id);
+    members.splice(0, 1);
+  }
+  await world.runFor(3_000);
+  t.false((await read("n3")).includes("old"));
+});
+
+test("two nodes can leave together soon after two others have failed one by one [slow]", async (t) => {
+  const { world, read, stop } = await tableOf(7, { repairIntervalMs: 30_000 });
+  await world.runFor(31_000);
+  for (const id of ["n7", "n6"]) await stop(id);
+  let left = 0;
+  for (const id of ["n4", "n5"]) world.on(id, (table) => void table.leave().then(() => left++));
+  await world.until(() => left === 2, 10_000);
+  await stop("n4", "n5");
+  t.deepEqual([await read("n1"), world.node("n1").metrics().complete], ["old", 1]);
+});

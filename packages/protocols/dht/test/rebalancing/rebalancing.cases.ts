@@ -19,7 +19,7 @@ function member(entries = [], foundedAt = 5, state = {}, options = {}) {
   const replica = replicaOf(entries, options);
   replica.updateState({ foundedAt, members: 3, ...state });
   replica.updateRanges({ complete: foundedAt > 0 ? whole : new RangeSet() });
-  const compare = (ranges) => differencesFrom(replica, ranges);
+  const compare = (ranges) => differencesFrom(replica, ranges, whole);
   return Object.assign(replica, { compare });
 }
 
@@ -157,7 +157,7 @@ test("one round copies all values in each direction, wherever some of them fill 
 
 test("ranges that did not fit into an answer are compared next, each for its own arc", (t) => {
   const a = member(many("a", 300));
-  a.compare = (ranges) => differencesFrom(a, ranges.slice(0, 1));
+  a.compare = (ranges) => differencesFrom(a, ranges.slice(0, 1), whole);
   const node = new Node(member([], 0), { a }, "sa");
   const half = 2 ** (identifierBits - 1);
   const arcs = [

@@ -67,7 +67,8 @@ test("old tombstones are kept until they exceed their share, and then the older 
 
 test("a difference lists up to 128 versions, else parts, and an answer ends after about a thousand versions", (t) => {
   const replica = replicaOf(Array.from({ length: 128 }, (_, i) => entryOf(`${i}`)));
-  const compare = (count) => differencesFrom(replica, Array(count).fill({ after: 0, upTo: 0, sum: 1 }));
+  const compare = (count) =>
+    differencesFrom(replica, Array(count).fill({ after: 0, upTo: 0, sum: 1 }), new RangeSet());
   t.deepEqual(
     compare(9).map(({ versions }) => versions.length),
     Array(8).fill(128),

@@ -65,8 +65,9 @@ export function churn(seed: number): string | undefined {
     for (const end = table.now + forMs; table.now < end; table.run(100)) {
       events.sort((one, other) => one.at - other.at);
       while (events[0]?.at <= table.now) events.shift().act();
+      const wasQuiet = events.length === 0;
       for (const id of leavers) {
-        if (!table.settled.has(id) || events.length > 0) continue;
+        if (!table.settled.has(id) || !wasQuiet) continue;
         for (const set of [leavers, running]) set.delete(id);
         table.stop(id);
         announce((members) => members.filter((one) => one !== id));
@@ -80,7 +81,8 @@ export function churn(seed: number): string | undefined {
     const staying = [...running].filter((id) => !leavers.has(id));
     const action = pick(["join", "join", "leave", "restart"]);
     if (action === "restart") table.start(pick(staying));
-    else if (action === "leave" && staying.length > 3 && events.length === 0) leave(pick(staying));
+    else if (action === "leave" && staying.length > 3 && events.length === 0)
+      for (const id of new Set([pick(staying), ...(staying.length > 4 ? [pick(staying)] : [])])) leave(id);
     else join(`s${seed}.${step}`);
     const wrong = pass(pick([100, 300, 1_500, 4_000]));
     if (wrong) return wrong;

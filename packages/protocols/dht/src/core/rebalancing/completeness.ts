@@ -1,9 +1,10 @@
-import type { TableStatus } from "../../gen/dht.ts";
+import type { NodeId } from "@coterie/host";
+import type { Span, TableStatus } from "../../gen/dht.ts";
 import { type Identifier, isUpTo } from "../identifiers.ts";
 import { type Arc, majority } from "../placement/member-placement.ts";
 import { RangeSet } from "../placement/range-set.ts";
 import type { RangeReplica } from "../storage/range-replica.ts";
-import { type Copies, countCopies } from "./copies.ts";
+import { type Copies, countCopies, type Source } from "./copies.ts";
 import type { Roster } from "./roster.ts";
 import { type ArcComparison, oldest, type Round } from "./round.ts";
 
@@ -25,6 +26,8 @@ export class Completeness {
   #standsIn: readonly Arc[] = [];
   /** The keys that it has acknowledged as a stand-in. */
   readonly #written: Set<string> = new Set();
+  /** The inherited ranges by the node that has left them. Unlike those of a node that stays, they are copies of their own. */
+  readonly #handoffs: Map<NodeId, RangeSet> = new Map();
   /** Whether an arc needs only another round. */
   isPostponed = false;
 
@@ -39,6 +42,10 @@ export class Completeness {
     return this.#standsIn.some(({ after, upTo }) => isUpTo(id, after, upTo));
   }
 
+  noteHandoff(leaver: NodeId, spans: readonly Span[]): void {
+    this.#handoffs.set(leaver, (this.#handoffs.get(leaver) ?? new RangeSet()).union(spans));
+  }
+
   /** Call when a stand-in has acknowledged a write. */
   noteWrite(key: string): void {
     if (this.#copies > 1) this.#written.add(key);
@@ -51,7 +58,8 @@ export class Completeness {
 
   /** The comparisons whose arcs have become complete in this round. `own` is this node's status. */
   judge(round: Round, own: TableStatus): readonly ArcComparison[] {
-    const { complete, served, options } = this.#replica;
+    const { complete, inherited, served, options } = this.#replica;
+    if (inherited.spans.length === 0) this.#handoffs.clear();
     const open = round.comparisons.filter(
       ({ arc, isOwned }) => isOwned && !complete.covers(arc.after, arc.upTo),
     );
@@ -107,18 +115,22 @@ export class Completeness {
     const missesQuorum = all.some((one) => one.missesQuorum);
     if (!isInDoubt && !missesQuorum && all.every((one) => one.founding))
       return { enough: candidates, few: [] };
-    const copies = candidates.map(({ arc, compared }): Copies => {
+    const copiesOf = ({ arc, compared }: ArcComparison, more: readonly Source[] = []): Copies => {
       const replied = [...compared].filter(([node]) => !round.unreachable.has(node));
       const sources = replied.map(([node, foundedAt]) => ({ foundedAt, table: round.tables.get(node) }));
-      return countCopies(arc, [{ foundedAt: 0, table: own }, ...sources], own.foundedAt);
-    });
+      return countCopies(arc, [{ foundedAt: 0, table: own }, ...sources, ...more], own.foundedAt);
+    };
+    const copies = candidates.map((of) => copiesOf(of));
     // An arc without a copy shows that too many nodes are missing, also to a node that never knew them.
     if (isInDoubt || copies.some((one) => one.all === 0))
       return { enough: candidates.filter((_, i) => copies[i]!.complete >= majority(members)), few: [] };
     if (!missesQuorum) return { enough: candidates, few: [] };
-    // Inherited copies may all stem from one of the complete ones.
+    const left = [...this.#handoffs.values()].map(({ spans }) => ({
+      foundedAt: 0,
+      table: { ...own, complete: [...spans] },
+    }));
     const enough = candidates.filter(
-      (_, i) => Math.max(1, copies[i]!.complete) > members - majority(members),
+      (of) => Math.max(1, copiesOf(of, left).complete) > members - majority(members),
     );
     return { enough, few: candidates.filter((of) => !enough.includes(of)) };
   }

@@ -1,6 +1,7 @@
 // The answering side of a comparison.
 import type { Difference, Range } from "../../gen/dht.ts";
 import { distance, type Identifier, identifierBits, xor } from "../identifiers.ts";
+import type { RangeSet } from "../placement/range-set.ts";
 import type { RangeReplica } from "../storage/range-replica.ts";
 
 /** Ranges with at most this many entries are compared by a list of versions, larger ranges in parts. */
@@ -15,19 +16,23 @@ export function rangeOf({ store, horizons }: RangeReplica, after: Identifier, up
 }
 
 /** The differences between this node's entries and those of the sender, as far as they fit into one message. */
-export function differencesFrom(replica: RangeReplica, ranges: readonly Range[]): Difference[] {
+export function differencesFrom(
+  replica: RangeReplica,
+  ranges: readonly Range[],
+  owned: RangeSet,
+): Difference[] {
   const differences: Difference[] = [];
   let versions = 0;
   for (const range of ranges) {
     if (versions >= answerVersionsMax) break;
     const difference = differenceIn(replica, range);
     versions += difference.versions.length;
-    differences.push(difference);
+    differences.push({ ...difference, owned: !difference.same && owned.covers(range.after, range.upTo) });
   }
   return differences;
 }
 
-function differenceIn(replica: RangeReplica, { after, upTo, sum: theirs }: Range): Difference {
+function differenceIn(replica: RangeReplica, { after, upTo, sum: theirs }: Range): Omit<Difference, "owned"> {
   const { store, horizons } = replica;
   const { count, sum } = store.sum(after, upTo);
   const same = xor(sum, horizons.sum(after, upTo)) === theirs;

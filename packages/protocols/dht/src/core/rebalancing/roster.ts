@@ -1,4 +1,5 @@
 import type { NodeId } from "@coterie/host";
+import { deleteOldest } from "@coterie/node-kit";
 import type { TableStatus } from "../../gen/dht.ts";
 import { majority, type Placement } from "../placement/member-placement.ts";
 import type { Replica } from "../storage/replica.ts";
@@ -15,6 +16,8 @@ export class Roster {
   #placement: Placement;
   /** Nodes that have handed over their values, but are still listed as members. A ring may list them only later. */
   #left: Set<NodeId> = new Set();
+  /** Like `#left`, until the members list them again. A peer that was starting may have missed their handoff. */
+  readonly departed: Set<NodeId> = new Set();
   /** Number of members that have not left. */
   #staying = 0;
   /** The nodes that this one forgot when fewer than a quorum remained. They may still hand over their values. */
@@ -76,6 +79,8 @@ export class Roster {
     this.#placement = placement;
     const listed = placement.members.filter((node) => this.#left.has(node));
     this.#left = new Set(placement.isDistant ? this.left : listed);
+    if (this.departed.size > 0)
+      for (const node of placement.members) if (!this.#left.has(node)) this.departed.delete(node);
     this.#staying = placement.members.length - listed.length;
     if (this.#seesQuorum) this.#forgotten.clear();
     // The count does not fall with the members, so that an isolated node does not count itself as a majority.
@@ -129,6 +134,8 @@ export class Roster {
         lost: { nodes: lost.nodes.filter((one) => one !== node), isQuorum: false },
       });
     this.#left.add(node);
+    this.departed.add(node);
+    if (this.departed.size > leftMax) deleteOldest(this.departed);
     this.#store(this.nodes);
     this.change(this.#placement);
     if (wasListed && this.#forgotten.size === 0) this.#lowerQuorum();
@@ -142,7 +149,7 @@ export class Roster {
       this.#replica.updateState({ members: nodes.length });
   }
 
-  /** A node on a ring tells only its neighbours that it has left. As the gap closes, other nodes list it for a moment. */
+  /** A node that leaves tells only the members that it sees, which on a ring are its neighbours. Others may list it too. */
   learnLeft(peer: TableStatus): void {
     for (const node of peer.left?.nodes ?? []) if (this.missing.includes(node)) this.remove(node);
   }

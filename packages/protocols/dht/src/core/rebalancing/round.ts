@@ -46,10 +46,11 @@ export class Round {
   readonly horizons: Horizons;
   /** Whether it asks the members for their status, also those that share no arc with this node. */
   polls = false;
+  missesNodes = false;
   hasNotified = false;
-  /** Nodes that did not reply or had no room. They get no further values in this round. */
+  /** The nodes that need another round, for example because they did not reply or had no room. They get no further values. */
   readonly silent: Set<NodeId> = new Set();
-  /** The silent nodes without those that only lack room, which still exchange deletions. They are not asked again in this round. */
+  /** The silent nodes that do not even exchange deletions. They are not asked again in this round. */
   readonly unreachable: Set<NodeId> = new Set();
   /** The status in each node's first reply. */
   readonly tables: Map<NodeId, TableStatus> = new Map();
@@ -77,6 +78,11 @@ export class Round {
     this.oldMs = replica.oldMs;
     this.held = replica.held;
     this.horizons = replica.horizons;
+  }
+
+  /** The owners that have yet to reach this node's horizon. */
+  get lagging(): ReadonlySet<NodeId> {
+    return new Set(this.comparisons.flatMap(({ lagging }) => [...lagging]));
   }
 
   otherOwners({ owners }: Arc): readonly NodeId[] {

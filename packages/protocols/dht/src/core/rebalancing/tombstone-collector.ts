@@ -15,6 +15,7 @@ export class TombstoneCollector {
   readonly #replica: RangeReplica;
   /** The order of the last entry from an earlier run. */
   readonly #loadedOrder: number;
+  #apartSinceMs: number | undefined;
   /** The store's order at several times of this run, by the wall clock. */
   #marks: { readonly order: number; readonly wallMs: number }[] = [];
 
@@ -48,8 +49,7 @@ export class TombstoneCollector {
       const oldMs = this.#agreedOldMs(round, of);
       return oldMs === undefined ? [] : { of, oldMs, limitMs: Math.min(oldMs, lackedMsIn(of) - 1) };
     });
-    // A node that was cut off may have old tombstones of failed deletions, which the others must have time to learn.
-    if (!mayDrop || (round.isOfAll && agreed.length === 0)) this.#marks = [];
+    if (round.isOfAll || !mayDrop || agreed.length > 0) this.#noteContact(agreed.length > 0);
     const heldOrder = this.#heldOrder();
     if (!mayDrop) return false;
     const agreedOldMs = Math.max(0, ...agreed.map(({ oldMs }) => oldMs));
@@ -127,6 +127,13 @@ export class TombstoneCollector {
     const others = this.#syncedOwners(round, of).map((node) => round.tables.get(node)!);
     const dates = [round, ...others.filter(({ inDoubt }) => !inDoubt)].map(({ oldMs }) => oldMs);
     return dates.sort((a, b) => b - a)[majority(Math.max(1, state.members)) - 1];
+  }
+
+  /** A node that was cut off for long may have old tombstones of failed deletions, which the others must have time to learn. */
+  #noteContact(hasMajority: boolean): void {
+    const wallMs = this.#replica.options.wall();
+    if (wallMs - (this.#apartSinceMs ?? wallMs) >= this.#heldMs) this.#marks = [];
+    this.#apartSinceMs = hasMajority ? undefined : (this.#apartSinceMs ?? wallMs);
   }
 
   get #heldMs(): number {

@@ -1,9 +1,9 @@
 import type { DhtRecord, Entry, Horizon } from "../../gen/dht.ts";
 import { type Identifier, identifierOf } from "../identifiers.ts";
 import { RangeSet } from "../placement/range-set.ts";
-import { isSameStamp, stampOf } from "./entry.ts";
+import { deletionOf, isNewer, isSameStamp, stampOf } from "./entry.ts";
 import type { StoredEntry } from "./entry-store.ts";
-import { expiryOf } from "./expiry.ts";
+import { hasExpired } from "./expiry.ts";
 import { Horizons } from "./horizons.ts";
 import { precedes } from "./merged-values.ts";
 import { type Outcome, Replica, type ReplicaOptions } from "./replica.ts";
@@ -47,7 +47,8 @@ export class RangeReplica extends Replica implements Ranges {
     this.inherited = new RangeSet(inherited?.spans);
     this.served = new RangeSet(served?.spans);
     this.horizons = new Horizons(horizons?.spans);
-    this.#agreedOldMs = this.horizons.latestMs;
+    // Until the first round, only a horizon can show that the clock is far behind.
+    this.#agreedOldMs = options.wall() <= this.horizons.latestMs ? this.horizons.latestMs : 0;
     const keys = new Set<string>();
     for (const { kind } of found)
       if (kind?.$case === "unacknowledged") keys.add(kind.value);
@@ -145,7 +146,8 @@ export class RangeReplica extends Replica implements Ranges {
     const hasServed = this.complete.has(id) || this.inherited.has(id) || this.served.has(id);
     const isSpare = !hasServed || this.freshCopies.has(entry.key) || !this.hasSinceHandover(entry.key);
     // The tombstone of an expiry has the value's date, so it can go at once, and this node's clock may not show the expiry.
-    return !isSpare && !this.#unacknowledged.has(entry) && expiryOf(entry) === undefined;
+    const untilMs = this.state.hasJoinedOlder ? this.options.wall() : Number.MAX_SAFE_INTEGER;
+    return !isSpare && !this.#unacknowledged.has(entry) && !hasExpired(entry, untilMs);
   }
 
   /** A younger table has not seen the values of an older one, so its horizons say nothing about them. */
@@ -162,12 +164,7 @@ export class RangeReplica extends Replica implements Ranges {
     const oldMs = this.#compareClock();
     for (const entry of entries) {
       const { wallMs } = stampOf(entry);
-      // A put that has read the key before its deletion still has the deleted value's `since`.
-      if (
-        entry.since &&
-        precedes(entry.since, this.store.get(entry.key)?.confirmed) &&
-        !isSameStamp(entry.since, entry.stamp)
-      )
+      if (entry.since && this.#hasMissedDeletion(entry))
         return { newer: [], full: false, retryWallMs: wallMs };
       const horizonMs = wallMs <= this.horizons.latestMs ? this.horizonAt(entry.key) : 0;
       if (wallMs > horizonMs && (oldMs === 0 || wallMs > oldMs + this.keptMs / 2)) continue;
@@ -175,6 +172,14 @@ export class RangeReplica extends Replica implements Ranges {
     }
     if (this.freshCopies.size > 0) for (const { key } of entries) this.freshCopies.delete(key);
     return super.accept(entries);
+  }
+
+  /** Whether a merged put has read the key before a deletion, so that it has the deleted value's `since`. */
+  #hasMissedDeletion({ key, stamp, since, after }: Entry): boolean {
+    const held = this.store.get(key);
+    const deletion = held && deletionOf(held);
+    if (deletion === undefined || isSameStamp(since, stamp)) return false;
+    return precedes(since!, isNewer(deletion, after) ? deletion : held!.confirmed);
   }
 
   /** Stores copies from the table with this founding date. Refuses values that may have been deleted before the horizon. */
