@@ -5,7 +5,7 @@ import { shareClass } from "@coterie/node-kit";
 
 /**
  * Too few replicas responded in time. A write may have been stored on some of them, and a failed read does not mean that the
- * key is absent.
+ * key is absent. It extends `TimeoutError` and has that `name`, so check its `code` or its class.
  * - May have happened: check `mayCommit`
  * - What to do: Check that the nodes listed in `asked` are running and connected, then retry. If holders are lost permanently, call `acceptLoss()` on one node.
  */
