@@ -11,9 +11,22 @@ const namedPeers = 3;
 /** A node that has never completed a sync knows no store of a peer, so the ids of nodes count as stores too. */
 const storeOfNode = (id: string): string => `node ${id}`;
 
+const undottedCases: ReadonlySet<NonNullable<ReplicaRecord["record"]>["$case"]> = new Set([
+  "store",
+  "entry",
+  "gone",
+  "forgotten",
+  "heard",
+]);
+
+export function isUndotted({ record }: ReplicaRecord): boolean {
+  return record !== undefined && undottedCases.has(record.$case);
+}
+
 /**
- * Replaces the records of 1.x, which stay on disk until the next compaction. A node that `isAlone` lists no peers, and may have no
- * record of the nodes that have pulled from it.
+ * Converts the records of 1.x, at each opening until a compaction removes them. `entries` are the same each time, and end with the
+ * records of later formats. `seen` depends on the clock and the options, so the first opening stores it. A node that `isAlone`
+ * lists no peers, and may have no record of the nodes that have pulled from it.
  */
 export function convertJournal(
   found: readonly ReplicaRecord[],
@@ -23,7 +36,7 @@ export function convertJournal(
     certificateMs,
     isAlone,
   }: { id: string; wallMs: number; certificateMs: number; isAlone: boolean },
-): ReplicaRecord[] {
+): { entries: ReplicaRecord[]; seen: ReplicaRecord[] } {
   const converted: ReplicaRecord[] = [];
   const later: ReplicaRecord[] = [];
   const entries = new Map<string, StoredEntry>();
@@ -70,14 +83,14 @@ export function convertJournal(
   // Without a complete sync, nothing justifies a horizon.
   const hasHorizon = horizon.wallMs > 0 && own !== undefined && (peers.size > 0 || isAlone);
   const covered = hasHorizon ? [...stores, storeOfNode(id), ...met] : [];
-  const runs = covered.flatMap((store) => runsOf(store, horizon, wallMs, certificateMs));
+  const runs = covered.flatMap((store) => runsOfHorizon(store, horizon, wallMs, certificateMs));
   // An expired tombstone has not deleted the earlier writes that its node never saw.
   const deleted = forgotten.map(runOfWrite);
   const latest = forgotten.reduce<Time>((a, b) => (compareTimes(a, b) < 0 ? b : a), horizon);
-  return converted.concat(later, [...seenRecords(runs.concat(deleted), latest)]);
+  return { entries: converted.concat(later), seen: [...seenRecords(runs.concat(deleted), latest)] };
 }
 
-function runsOf(store: string, horizon: Time, wallMs: number, certificateMs: number): Run[] {
+function runsOfHorizon(store: string, horizon: Time, wallMs: number, certificateMs: number): Run[] {
   if (horizon.wallMs <= wallMs) return horizonRuns(store, undefined, horizon);
   // A clock was ahead. What a right clock has dated recently cannot have been deleted and forgotten since.
   const at = (ms: number): Time => ({ wallMs: Math.max(0, Math.floor(ms)), logical: 0 });

@@ -6,7 +6,6 @@ import {
   type Driver,
   drive,
   Events,
-  FastWriter,
   type Host,
   nextOpening,
   type Opening,
@@ -14,11 +13,11 @@ import {
   type WaitFailures,
   Waiting,
 } from "@coterie/host";
-import { closable, emitWarning, journalExtent, refuseUnknown, requireHost } from "@coterie/node-kit";
-import { type CompactingJournal, openCompactingJournal } from "@coterie/storage";
+import { closable, emitWarning, refuseUnknown, requireHost } from "@coterie/node-kit";
+import type { CompactingJournal } from "@coterie/storage";
 import { linksOf } from "../core/links.ts";
 import { MapCore, type MapMessage, type MapOwn, type Mismatch } from "../core/map/map-core.ts";
-import { type Doubt, fromLastSnapshot, latestOf, type Replica } from "../core/map/replica.ts";
+import { type Doubt, latestOf, type Replica } from "../core/map/replica.ts";
 import {
   AwayTooLongError,
   MapFullError,
@@ -28,17 +27,14 @@ import {
   TimeoutError,
   UndecodableValueError,
 } from "../errors.ts";
-import { type Entry, ReplicaRecord } from "../gen/replica.ts";
-import { convertJournal } from "../legacy/undotted-journal.ts";
+import type { Entry, ReplicaRecord } from "../gen/replica.ts";
 import { type MapSettings, mapSettings, type ReplicatedMapOptions } from "../options.ts";
 import { checkedCodec, checkedPeers } from "./callbacks.ts";
 import { mapCodec } from "./codecs.ts";
 import { mapDescription } from "./gossip-metrics.ts";
 import { sendLastMessages } from "./last-messages.ts";
+import { openJournal, replayOf } from "./map-journal.ts";
 import { neighborsAmong } from "./neighbor-offers.ts";
-
-/** Upper bound of a stored record's size without its key and value. */
-const recordOverheadBytes = 1_024;
 
 /** A change to one key, as seen at this node. */
 export interface MapChange<Value> {
@@ -120,58 +116,6 @@ export async function createReplicatedMap<Value>(
   }
 }
 
-function isAlone<Value>(host: Host, { peers }: MapSettings<Value>): boolean {
-  return typeof peers !== "function" && peers.every((peer) => peer === host.id);
-}
-
-async function openJournal<Value>(
-  host: Host,
-  settings: MapSettings<Value>,
-  entryBytesMax: number = settings.keyLengthMax * 3 + settings.valueBytesMax,
-): ReturnType<typeof openCompactingJournal<ReplicaRecord>> {
-  const opened = await openCompactingJournal(host.disk, {
-    folder: `gossip/${settings.name}`,
-    identity: `gossip/${settings.name}`,
-    codec: ReplicaRecord,
-    segmentBytes: settings.journalSegmentBytes,
-    recordBytesMax: entryBytesMax + recordOverheadBytes,
-    onFailure: (error) => host.fail(error),
-    writer: new FastWriter(),
-    extent: journalExtent(host),
-    // The intact records are of no use: without a lost tombstone, a deleted key could return.
-    healing: { health: host.health, atOpen: isAlone(host, settings) ? "refuse" : "discard" },
-  });
-  const largest = opened.found.reduce((bytes, record) => Math.max(bytes, contentBytes(record)), 0);
-  if (largest <= entryBytesMax) return opened;
-  // A limit was lowered, but a compaction still has to write the earlier entries.
-  await opened.journal[Symbol.asyncDispose]();
-  return openJournal(host, settings, largest);
-}
-
-/** The usable records of a journal without a complete snapshot. It is new, from 1.x, or an incomplete copy. */
-function salvage<Value>(
-  host: Host,
-  settings: MapSettings<Value>,
-  found: readonly ReplicaRecord[],
-): ReplicaRecord[] {
-  const { name, certificateMs } = settings;
-  const has = (kind: string): boolean => found.some(({ record }) => record?.$case === kind);
-  if (has("stored") && !has("store"))
-    host.warn(
-      `Map "${name}": the folder gossip/${name} lacks files, as a copy of a running node can. The map keeps the entries that are left, and fetches the others from its peers.`,
-    );
-  return convertJournal(
-    found.filter(({ record }) => record?.$case !== "seen"),
-    { id: host.id, wallMs: host.clock.wall(), certificateMs, isAlone: isAlone(host, settings) },
-  );
-}
-
-/** Upper bound of the bytes of a record's key and value. */
-function contentBytes({ record }: ReplicaRecord): number {
-  const entry = record?.$case === "stored" || record?.$case === "entry" ? record.value.entry : undefined;
-  return entry ? entry.key.length * 3 + entry.value.length : 0;
-}
-
 /** The write is in memory and may still reach the disk. */
 const failures: WaitFailures = {
   timedOut: (_, timeoutMs) => new TimeoutError("The write was not on disk", timeoutMs, { mayCommit: true }),
@@ -204,12 +148,10 @@ class MapNode<Value> implements ReplicatedMap<Value> {
     this.#channel = channel;
     this.#writes = new Waiting(host.clock);
     const opening = nextOpening(host, `gossip/map/${settings.name}`);
-    const complete = fromLastSnapshot(found);
-    const records = complete ?? salvage(host, settings, found);
+    const { records, missing } = replayOf(host, settings, found);
     this.#core = openCore(host, opening, settings, records);
-    const snapshot = complete ? [] : [...this.#core.replica.records(host.clock.now())];
-    // The list would keep replaced entries in memory. The journal repairs itself from it until the first append.
-    this.#persist(snapshot).catch((error: Error) => this.#closed || host.fail(error));
+    this.#persist(missing).catch((error: Error) => this.#closed || host.fail(error));
+    // These lists would keep replaced entries in memory. Since the append above, the journal no longer repairs itself from `found`.
     records.length = 0;
     (found as ReplicaRecord[]).length = 0;
     this.#driver = drive<MapMessage, ReplicaRecord, MapOwn>(host, {

@@ -199,7 +199,7 @@ test("a kept value still loses to a tombstone that arrives later", async (t) => 
 });
 
 const tornSnapshot = [
-  { $case: "snapshotBegin", value: true },
+  { $case: "snapshotBegin", value: 3 },
   { $case: "seen", value: { latestWallMs: 0, latestLogical: 0 } },
 ];
 const stale = {
@@ -311,4 +311,42 @@ test("a full node gets no horizon, and takes the old values once it has room", a
   options.c = {};
   restart("c");
   t.deepEqual(await settled(), ["kl", "kl", "kl"]);
+});
+
+const manyEntries = (length) => Array.from({ length }, (_, i) => entry(`key ${i}`, -50));
+
+test("the first opening needs no room for a second copy of the entries", async (t) => {
+  const world = new World({ seed: 1, nodes: ["a"], machines: { beginsAt: todayMs }, start: (host) => host });
+  const open = (host) =>
+    createReplicatedMap(host, { peers: [], codec, valueBytesMax: 100, journalSegmentBytes: 16_384 });
+  await world.call("a", (host) => writeJournal(host, [...member("a", "b"), ...manyEntries(5_000)]));
+  const platter = world.platter("a");
+  platter.sizeBytes = 1.5 * platter.usedBytes;
+  for (const size of [5_001, 5_002]) {
+    const found = await world.call("a", async (host) => {
+      await using map = await open(host);
+      await map.set(`new ${size}`, 1);
+      return map.size;
+    });
+    t.deepEqual([found, world.failures], [size, []]);
+  }
+});
+
+test("a copy of a converted folder that lacks its oldest file erases no value", async (t) => {
+  // A kill has interrupted a compaction of 1.x, so the store's record also comes after the entries.
+  const journals = pair(horizon(-35), ...manyEntries(1_000));
+  journals.b.push(...member("b", "a"), horizon(-35));
+  const { world, settled } = upgraded(journals);
+  await settled();
+  world.crash("b", "process");
+  const oldest = world
+    .platter("b")
+    .list(folder)
+    .find((file) => file.endsWith(".journal"));
+  const copy = world.backUp("b");
+  world.restore("b", { ...copy, files: new Map([...copy.files].filter(([path]) => !path.endsWith(oldest))) });
+  world.start("b");
+  await settled();
+  t.deepEqual([world.node("a").size, world.node("b").size], [1_000, 1_000]);
+  t.regex(world.warnings.at(-1).text, /lacks files/);
 });
