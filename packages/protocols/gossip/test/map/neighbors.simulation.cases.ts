@@ -18,7 +18,7 @@ function chosen(options: Partial<SyncPartnersOptions>, isAsked = true): (NodeId 
   const usual = { id: "n0", peers, mode: "push-pull", neighbors: () => near } as const;
   const partners = new SyncPartners({ ...usual, random: seededRandom(1), ...options });
   return Array.from({ length: 64 }, () => {
-    const peer = partners.next();
+    const peer = partners.next(new Set());
     partners.succeeded();
     if (isAsked) partners.asked();
     return peer;

@@ -350,3 +350,22 @@ test("a copy of a converted folder that lacks its oldest file erases no value", 
   t.deepEqual([world.node("a").size, world.node("b").size], [1_000, 1_000]);
   t.regex(world.warnings.at(-1).text, /lacks files/);
 });
+
+test("syncs with a stopped map become rare on both sides, until its node restarts", async (t) => {
+  const options = { all: { mode: "pull" } };
+  const { world, settled, restart } = upgraded(
+    { a: [...member("a", "c"), horizon(-35)], c: [...member("c", "a"), entry("x", -50)] },
+    options,
+  );
+  const begun = (id) => world.node(id).metrics().syncs_begun_total;
+  await world.runFor(70_000);
+  const before = world.ids.map(begun);
+  await world.runFor(130_000);
+  t.deepEqual(
+    world.ids.map((id, i) => begun(id) - before[i]),
+    [2, 2],
+  );
+  options.c = { whenAwayTooLong: "keep" };
+  restart("c");
+  t.deepEqual(await settled(), ["x", "x"]);
+});

@@ -6,6 +6,7 @@ import { type Links, noLinks, replyMsOf, watchProgress } from "../links.ts";
 import { answerRequest } from "./answer.ts";
 import { unpacked } from "./context.ts";
 import { ContextSchedule } from "./context-sync.ts";
+import { DoubtPauses } from "./doubt-pauses.ts";
 import type { Replica } from "./replica.ts";
 import { Session } from "./session.ts";
 import { SyncPartners, type SyncPartnersOptions } from "./sync-partners.ts";
@@ -51,6 +52,7 @@ export class AntiEntropyCore implements Core<SyncMessage, never, SlowPeer> {
   readonly #replica: Replica;
   readonly #partners: SyncPartners;
   readonly #contexts: ContextSchedule;
+  readonly #pauses: DoubtPauses;
   #session: Session | undefined;
   #sessionEnds = Number.POSITIVE_INFINITY;
   /** When to find out whether a request was lost, so that a long time limit does not delay the next sync. */
@@ -78,6 +80,7 @@ export class AntiEntropyCore implements Core<SyncMessage, never, SlowPeer> {
     this.#links = options.links ?? noLinks;
     this.#patience = new Patience(options.answerTimeoutMs, timeoutsMax * options.answerTimeoutMs);
     this.#contexts = new ContextSchedule(options);
+    this.#pauses = new DoubtPauses(options.intervalMs);
     this.#sessions = replica.opening % 2 ** 32;
   }
 
@@ -124,7 +127,7 @@ export class AntiEntropyCore implements Core<SyncMessage, never, SlowPeer> {
     const { random, intervalMs, mode, messageBytesMax } = this.#options;
     // Randomized, so that nodes that started together do not stay in step.
     this.#nextAt = now + intervalMs * (0.75 + random.float() / 2);
-    const peer = this.#partners.next();
+    const peer = this.#partners.next(this.#pauses.pausedAt(now));
     if (peer === undefined) return;
     this.#counts.begun_total++;
     const parts = {
@@ -196,6 +199,7 @@ export class AntiEntropyCore implements Core<SyncMessage, never, SlowPeer> {
     if (verdict === "off") return this.#abandon(now);
     for (const value of session.grants()) this.#send(from, { $case: "request", value });
     if (!session.leavesGaps) this.#partners.succeeded();
+    this.#pauses.completed(from, answer.syncState!.opening, session.hasDoubts, now);
     this.#counts.completed_total++;
     this.#patience.succeeded(this.#slowestMs);
     this.#end(now);
@@ -204,6 +208,7 @@ export class AntiEntropyCore implements Core<SyncMessage, never, SlowPeer> {
   #answer(from: NodeId, request: SyncRequest, now: number): void {
     this.#counts.answered_total++;
     this.#partners.asked();
+    if (request.syncState) this.#pauses.asked(from, request.syncState.opening);
     const { messageBytesMax, intervalMs } = this.#options;
     const answer = answerRequest(request, { peer: from, replica: this.#replica, messageBytesMax }, now);
     if (this.#session?.isCatchingUp) answer.catchingUp = true;

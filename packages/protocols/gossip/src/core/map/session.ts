@@ -77,6 +77,8 @@ export class Session {
   #isPeerPartial = false;
   /** Whether the session has ended with every entry of the peer stored or overruled. */
   hasAdopted = false;
+  /** Whether one of the two nodes has doubted a value of the other. */
+  hasDoubts = false;
 
   constructor(
     parts: {
@@ -220,9 +222,11 @@ export class Session {
     const asked = new Set(nodes);
     const settled = new Set<number>();
     if (answer.verdicts) this.#replica.obey(answer.verdicts, this.peer, now);
+    if (answer.verdicts?.doubtful.length) this.hasDoubts = true;
     for (const entry of answer.entries) {
       const merged = this.#replica.mergeSynced(entry, now);
       if (merged === "gone" || merged === "doubtful") this.#verdicts[merged].push(versionOf(entry));
+      if (merged === "doubtful") this.hasDoubts = true;
       if (merged === "unable" || merged === "doubtful") this.#unable = this.#isIncomplete = true;
     }
     if (answer.partial || answer.catchingUp) this.#isPeerPartial = true;

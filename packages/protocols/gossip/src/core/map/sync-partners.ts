@@ -39,7 +39,8 @@ export class SyncPartners {
     return this.#prefersNeighbors;
   }
 
-  next(): NodeId | undefined {
+  /** Returns none of the `paused` peers. */
+  next(paused: ReadonlySet<NodeId>): NodeId | undefined {
     const { id, random } = this.#options;
     const peers = listOf(this.#options.peers);
     const neighbors = this.#neighbors(peers);
@@ -49,10 +50,12 @@ export class SyncPartners {
     this.#hasSucceeded = false;
     if (this.#prefersNeighbors && isNeighborsTurn) {
       this.#neighborSyncs++;
-      return neighbors[this.#turn++ % neighbors.length];
+      const neighbor = neighbors[this.#turn++ % neighbors.length]!;
+      if (!paused.has(neighbor)) return neighbor;
     }
     this.#neighborSyncs = 0;
-    return samplePeers(peers, 1, id, random)[0];
+    const others = paused.size > 0 ? peers.filter((peer) => !paused.has(peer)) : peers;
+    return samplePeers(others, 1, id, random)[0];
   }
 
   /** Call when a peer has sent a request. */
