@@ -171,15 +171,18 @@ export class MapFullError extends Error {
 /**
  * A map holds a value from 1.x that a peer may have deleted while the two were apart. The map refuses calls, and goes on syncing.
  * - May have happened: no
- * - What to do: Start all nodes. If the map does not resume, restart this node with `whenAwayTooLong: "keep"` or `"discard"`.
+ * - What to do: Start all nodes. If the map does not resume, restart this node with `whenAwayTooLong: "keep"` if the named peer was away or has started on a copy, or with `"discard"` if this node was away.
  */
 export class AwayTooLongError extends Error {
   readonly code = "GOSSIP_AWAY_TOO_LONG";
   override readonly name = "AwayTooLongError";
 
-  constructor(map: string, { key, peer }: { readonly key: string; readonly peer: string }) {
+  constructor(
+    map: string,
+    { key, peer, count }: { readonly key: string; readonly peer: string; readonly count: number },
+  ) {
     super(
-      `Map "${map}" has stopped, because ${peer} may have deleted ${JSON.stringify(key)} under 1.x, and has no tombstones of that time. The map resumes if another node knows of the deletion, so start all nodes. Otherwise, restart this node with whenAwayTooLong: "discard" if it was away for long, or with "keep" if ${peer} was.`,
+      `Map "${map}" has stopped, because ${peer} may have deleted ${JSON.stringify(key)} under 1.x, and has no tombstones of that time. ${count} ${count === 1 ? "value is" : "values are"} in doubt. The map resumes if another node knows of the deletion, so start all nodes. If ${peer} is gone for good, restart this node. Otherwise, restart it with whenAwayTooLong: "keep" if ${peer} was away or has started on a copy of its folder, or with "discard" if this node was away for long.`,
     );
   }
 

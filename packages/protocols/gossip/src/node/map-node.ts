@@ -16,8 +16,8 @@ import {
 import { closable, emitWarning, refuseUnknown, requireHost } from "@coterie/node-kit";
 import type { CompactingJournal } from "@coterie/storage";
 import { linksOf } from "../core/links.ts";
-import { MapCore, type MapMessage, type MapOwn, type Mismatch } from "../core/map/map-core.ts";
-import { type Doubt, latestOf, type Replica } from "../core/map/replica.ts";
+import { type Doubts, MapCore, type MapMessage, type MapOwn, type Mismatch } from "../core/map/map-core.ts";
+import { latestOf, type Replica } from "../core/map/replica.ts";
 import {
   AwayTooLongError,
   MapFullError,
@@ -171,8 +171,8 @@ class MapNode<Value> implements ReplicatedMap<Value> {
 
   /** Throws while the map is stopped, because it may hold deleted values. */
   get #replica(): Replica {
-    const doubt = this.#core.stoppedBy;
-    if (doubt) throw new AwayTooLongError(this.#settings.name, doubt);
+    const doubts = this.#core.stoppedBy;
+    if (doubts) throw new AwayTooLongError(this.#settings.name, doubts);
     return this.#core.replica;
   }
 
@@ -269,8 +269,12 @@ class MapNode<Value> implements ReplicatedMap<Value> {
         return this.#host.warn(
           `Map "${this.#settings.name}": answers keep coming too late, last from ${effect.peer}. Syncs now wait longer. Check the network and that node's load.`,
         );
-      case "away":
-        return this.#warnOfDoubt(effect.doubt);
+      case "stopped":
+        return this.#host.warn(new AwayTooLongError(this.#settings.name, effect.doubts).message);
+      case "resumed":
+        return this.#host.warn(`Map "${this.#settings.name}" has resumed. No value is in doubt any longer.`);
+      case "settled":
+        return this.#warnOfSettled(effect.doubts);
       case "mismatch":
         return this.#warnOfMismatch(effect);
       case "clocks":
@@ -284,12 +288,10 @@ class MapNode<Value> implements ReplicatedMap<Value> {
     }
   }
 
-  #warnOfDoubt(doubt: Doubt | undefined): void {
-    const { name } = this.#settings;
+  #warnOfSettled({ key, peer, count }: Doubts): void {
+    const { name, whenAwayTooLong } = this.#settings;
     this.#host.warn(
-      doubt
-        ? new AwayTooLongError(name, doubt).message
-        : `Map "${name}" has resumed. No value is in doubt any longer.`,
+      `Map "${name}" has ${whenAwayTooLong === "keep" ? "kept" : "discarded"} ${count} ${count === 1 ? "value" : "values"} for all nodes, because whenAwayTooLong is "${whenAwayTooLong}". The first was ${JSON.stringify(key)}, which ${peer} may have deleted under 1.x.`,
     );
   }
 

@@ -135,7 +135,7 @@ test("a late verdict drops no other write of its key", (t) => {
   const first = write(a, "k", "1");
   write(a, "k", "2");
   a.replica.obey({ gone: [first], doubtful: [first] }, "b", 0);
-  t.deepEqual([shown(a), a.replica.doubted.size], [{ k: "2" }, 0]);
+  t.deepEqual([shown(a), a.replica.withheld.size], [{ k: "2" }, 0]);
 });
 
 test("a sync is abandoned if the peer restarts, and a grant for an earlier opening is ignored", (t) => {

@@ -134,7 +134,7 @@ for (const mode of ["push-pull", "push", "pull"])
     );
     const second = () => createReplicatedMap(world.host("c"), { peers: [], codec });
     await t.throwsAsync(world.call("c", second), { name: "ChannelInUseError" });
-    t.regex(world.warnings.at(-1).text, /[ab] may have deleted "x".*whenAwayTooLong/);
+    t.regex(world.warnings.at(-1).text, /[ab] may have deleted "x".* 1 value is in doubt.*whenAwayTooLong/);
     options.c = { whenAwayTooLong: "discard" };
     restart("c");
     t.deepEqual([await settled(), world.failures], [["k", "k", "k"], []]);
@@ -369,3 +369,17 @@ test("syncs with a stopped map become rare on both sides, until its node restart
   restart("c");
   t.deepEqual(await settled(), ["x", "x"]);
 });
+
+for (const [whenAwayTooLong, text] of [
+  ["keep", /has kept 1000 values/],
+  ["discard", /has discarded 1000 values/],
+])
+  test(`one warning counts the values of a batch: ${whenAwayTooLong}`, async (t) => {
+    const { world, settled } = upgraded(
+      { a: [...member("a", "c"), horizon(-35)], c: [...member("c", "a"), ...manyEntries(1_000)] },
+      { c: { whenAwayTooLong, messageBytesMax: 4_096 } },
+    );
+    await settled();
+    t.is(world.warnings.length, 1);
+    t.regex(world.warnings[0].text, text);
+  });

@@ -37,7 +37,7 @@ export function answerRequest(
   for (const given of request.push ? request.give : []) reply(given, replica.mergeSynced(given, now));
   for (const asked of request.ask) {
     const judged = replica.judge(asked, now);
-    reply(asked, judged === "wanted" && replica.doubts(asked) ? "doubtful" : judged);
+    reply(asked, judged === "wanted" && replica.isDoubtful(asked) ? "doubtful" : judged);
   }
   let wantsServed = 0;
   for (const key of request.want.slice(0, wantsMax)) {

@@ -27,12 +27,21 @@ export interface Mismatch {
   readonly found: number;
 }
 
+/** The earliest of several doubts, and their number. */
+export interface Doubts extends Doubt {
+  readonly count: number;
+}
+
 /** Effects of the core besides sending and persisting. */
 export type MapOwn =
   | SlowPeer
   | Mismatch
-  /** The map has stopped for a doubt, or has resumed if there is none. */
-  | { readonly type: "away"; readonly doubt: Doubt | undefined }
+  /** The map refuses calls from now on. */
+  | { readonly type: "stopped"; readonly doubts: Doubts }
+  /** No value is in doubt any longer, so the map accepts calls again. */
+  | { readonly type: "resumed" }
+  /** The map has applied `whenAwayTooLong` to a batch of values. */
+  | { readonly type: "settled"; readonly doubts: Doubts }
   /** The value of a key has changed, or the key was deleted. */
   | { readonly type: "changed"; readonly entry: Entry }
   /** All writes of this node up to this ticket are on its disk. */
@@ -81,6 +90,8 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
   readonly #mismatches: Set<string> = new Set();
   #isAhead = false;
   #isStopped = false;
+  /** The doubts that were settled and not yet reported. */
+  #settled: Doubts | undefined;
   #tickets = 0;
   #records: ReplicaRecord[] = [];
   readonly #changes: MapOwn[] = [];
@@ -130,9 +141,12 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
     return Math.min(this.#rumors.deadline, this.#sync.deadline, this.#sweepAt);
   }
 
-  /** The doubt for which the map refuses calls. It goes on syncing, because a peer may still end the doubt. */
-  get stoppedBy(): Doubt | undefined {
-    return this.#isStopped ? this.replica.doubted.values().next().value : undefined;
+  /** The doubts for which the map refuses calls. It goes on syncing, because a peer may still end them. */
+  get stoppedBy(): Doubts | undefined {
+    if (!this.#isStopped) return undefined;
+    const { withheld } = this.replica;
+    const first = withheld.values().next().value;
+    return first && { ...first, count: withheld.size };
   }
 
   /** Sets a key, or deletes it if `value` is `null`. Returns the write's ticket: see the `durable` effect. */
@@ -171,19 +185,27 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
 
   #watchDoubts(now: number): void {
     const { intervalMs, whenAwayTooLong } = this.#options;
-    const { doubted } = this.replica;
-    if (doubted.size === 0) return this.#setStopped(undefined);
-    for (const doubt of doubted.values()) {
-      if (now - doubt.at < doubtIntervals * intervalMs) return;
-      if (whenAwayTooLong === "stop") return this.#setStopped(doubt);
+    const { withheld } = this.replica;
+    const graceMs = doubtIntervals * intervalMs;
+    if (withheld.size === 0) this.#setStopped(false);
+    for (const doubt of withheld.values()) {
+      if (now - doubt.at < graceMs) break;
+      if (whenAwayTooLong === "stop") return this.#setStopped(true);
       this.replica.settle(doubt, whenAwayTooLong, now);
+      this.#settled = { ...(this.#settled ?? doubt), count: (this.#settled?.count ?? 0) + 1 };
+    }
+    // The doubts of one sync are due at different moments, so a report waits for the others, but not without end.
+    if (this.#settled && (withheld.size === 0 || now - this.#settled.at >= 2 * graceMs)) {
+      this.#changes.push({ type: "settled", doubts: this.#settled });
+      this.#settled = undefined;
     }
   }
 
-  #setStopped(doubt: Doubt | undefined): void {
-    if (this.#isStopped === (doubt !== undefined)) return;
-    this.#isStopped = !this.#isStopped;
-    this.#changes.push({ type: "away", doubt });
+  #setStopped(isStopped: boolean): void {
+    if (this.#isStopped === isStopped) return;
+    this.#isStopped = isStopped;
+    const doubts = this.stoppedBy;
+    this.#changes.push(doubts ? { type: "stopped", doubts } : { type: "resumed" });
   }
 
   #checkLimits(peer: NodeId, { $case, value }: MapMessage): void {
