@@ -176,13 +176,14 @@ export class MapFullError extends Error {
 export class AwayTooLongError extends Error {
   readonly code = "GOSSIP_AWAY_TOO_LONG";
   override readonly name = "AwayTooLongError";
+  readonly mayCommit = false;
 
   constructor(
     map: string,
     { key, peer, count }: { readonly key: string; readonly peer: string; readonly count: number },
   ) {
     super(
-      `Map "${map}" has stopped, because ${peer} may have deleted ${JSON.stringify(key)} under 1.x, and has no tombstones of that time. ${count} ${count === 1 ? "value is" : "values are"} in doubt. The map resumes if another node knows of the deletion, so start all nodes. If ${peer} is gone for good, restart this node. Otherwise, restart it with whenAwayTooLong: "keep" if ${peer} was away or has started on a copy of its folder, or with "discard" if this node was away for long.`,
+      `Map "${map}" has stopped, because ${peer} may have deleted ${JSON.stringify(key)} under 1.x, and has no tombstones of that time. ${count} ${count === 1 ? "value is" : "values are"} in doubt. The map resumes if another node knows of the deletion, so start all nodes. If ${peer} is gone for good, restart this node. Otherwise, restart it with whenAwayTooLong: "keep" if ${peer} was away or has started on a copy of its folder, or with "discard" if this node was away for long. That also drops its writes that had not spread, so copy its folder first.`,
     );
   }
 

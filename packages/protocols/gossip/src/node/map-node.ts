@@ -133,6 +133,7 @@ class MapNode<Value> implements ReplicatedMap<Value> {
   /** How often a value was skipped because it could not be decoded. */
   #undecodable = 0;
   #hasWarnedOfDormant = false;
+  #endProblem: (() => void) | undefined;
   #closed = false;
 
   constructor(
@@ -270,8 +271,9 @@ class MapNode<Value> implements ReplicatedMap<Value> {
           `Map "${this.#settings.name}": answers keep coming too late, last from ${effect.peer}. Syncs now wait longer. Check the network and that node's load.`,
         );
       case "stopped":
-        return this.#host.warn(new AwayTooLongError(this.#settings.name, effect.doubts).message);
+        return this.#reportStop(new AwayTooLongError(this.#settings.name, effect.doubts));
       case "resumed":
+        this.#endProblem?.();
         return this.#host.warn(`Map "${this.#settings.name}" has resumed. No value is in doubt any longer.`);
       case "settled":
         return this.#warnOfSettled(effect.doubts);
@@ -293,6 +295,13 @@ class MapNode<Value> implements ReplicatedMap<Value> {
     this.#host.warn(
       `Map "${name}" has ${whenAwayTooLong === "keep" ? "kept" : "discarded"} ${count} ${count === 1 ? "value" : "values"} for all nodes, because whenAwayTooLong is "${whenAwayTooLong}". The first was ${JSON.stringify(key)}, which ${peer} may have deleted under 1.x.`,
     );
+  }
+
+  #reportStop({ message }: Error): void {
+    const { health } = this.#host;
+    this.#endProblem?.();
+    if (health) this.#endProblem = health.impair(message);
+    else this.#host.warn(message);
   }
 
   #warnOfMismatch({ peer, option, found }: Mismatch): void {
@@ -341,6 +350,7 @@ class MapNode<Value> implements ReplicatedMap<Value> {
 
   async [Symbol.asyncDispose](): Promise<void> {
     if (!this.#closed) sendLastMessages(this.#core, this.#channel, this.#host.clock.now());
+    this.#endProblem?.();
     this.#driver[Symbol.dispose]();
     this.#channel[Symbol.dispose]();
     await this.#journal?.[Symbol.asyncDispose]();

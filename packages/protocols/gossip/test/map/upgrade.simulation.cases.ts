@@ -149,16 +149,18 @@ for (const mode of ["push-pull", "push", "pull"])
         d: [...member("d", "a"), horizon(-35)],
         n: [],
       },
-      { all: { mode } },
+      { all: { mode }, health: true },
     );
     for (const id of "an") world.crash(id);
     t.deepEqual(await settled(), ["AwayTooLongError", "u"]);
+    t.regex(world.host("c").health.problems.join(), /has stopped/);
     world.crash("d");
     world.start("n");
     t.deepEqual(await settled(), ["AwayTooLongError", "u"]);
     for (const id of "ad") world.start(id);
     t.deepEqual(await settled(), ["u", "u", "u", "u"]);
     t.regex(world.warnings.at(-1).text, /has resumed/);
+    t.deepEqual(world.host("c").health.problems, []);
   });
 
 for (const [whenAwayTooLong, keys] of [
