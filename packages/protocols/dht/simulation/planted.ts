@@ -96,7 +96,7 @@ export const planted: readonly PlantedBug[] = [
       find: "return { wallMs, logical, writer: [",
       replace: "return { wallMs, logical: logical + 1, writer: [",
     },
-    400,
+    600,
     "dht-merge",
   ),
   bug(

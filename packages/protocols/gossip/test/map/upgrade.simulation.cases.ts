@@ -43,7 +43,7 @@ function upgraded(journals, options = {}) {
   const world = new World({
     seed: 1,
     nodes: Object.keys(journals),
-    machines: { beginsAt: todayMs },
+    machines: { beginsAt: todayMs, health: options.health },
     async start(host, peers) {
       if (unwritten.has(host.id)) await writeJournal(host, unwritten.get(host.id));
       unwritten.delete(host.id);
