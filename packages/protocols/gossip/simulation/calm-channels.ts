@@ -192,7 +192,8 @@ function judgeCosts(
       return `the median delivery of ${stream} took ${Math.round(medianMs)} ms`;
     const duplicates = growthOf(processes, "known_total", load) + growthOf(processes, "repeated_total", load);
     const copies = 1 + duplicates / Math.max(1, growthOf(processes, "heard_total", load));
-    if (copies > protocol.copiesMax(use.options))
+    // The limit assumes prompt replies. On a full link, a rumor is repeated until its reply has come through.
+    if (!slowNodeOf(use) && copies > protocol.copiesMax(use.options))
       return `a node got ${copies.toFixed(1)} copies of each message of ${stream}`;
   }
   const slowMs = quantileOf(
