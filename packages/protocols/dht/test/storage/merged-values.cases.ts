@@ -65,7 +65,7 @@ test("a sibling keeps its date through merges, and is unknown only to a replica 
   ]);
 });
 
-test("horizons have the latest date that was raised and not removed, and equal ones have equal checksums", (t) => {
+test("horizons have the latest date that was raised and not removed, and equal ones have equal checksums", async (t) => {
   const end = 2 ** identifierBits;
   const places = [0, 1, 5, end / 2, end - 1];
   const place = fc.constantFrom(...places);
@@ -75,7 +75,7 @@ test("horizons have the latest date that was raised and not removed, and equal o
     wallMs === 0
       ? horizons.without(after, upTo)
       : horizons.raised(straight(after, upTo).map((span) => ({ ...span, wallMs })));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 6 }), (steps) => {
       const horizons = steps.reduce(apply, new Horizons());
       for (const id of ids) {

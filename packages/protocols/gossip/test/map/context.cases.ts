@@ -18,8 +18,8 @@ function contextOf(list) {
   return context;
 }
 
-test("a context is the set of its dots, in any order of adding", (t) => {
-  fc.assert(
+test("a context is the set of its dots, in any order of adding", async (t) => {
+  await fc.assert(
     fc.property(runs, (list) => {
       const context = contextOf(list);
       const counts = Array.from({ length: 16 }, (_, i) => i + 1);

@@ -3,6 +3,7 @@ import { deleteOldest } from "@coterie/node-kit";
 import type { TableStatus } from "../../gen/dht.ts";
 import { majority, type Placement } from "../placement/member-placement.ts";
 import type { Replica } from "../storage/replica.ts";
+import type { Round } from "./round.ts";
 
 /** Number of nodes of which a node remembers that they are lost, or have left its ring. */
 const leftMax = 64;
@@ -102,6 +103,27 @@ export class Roster {
     return this.#placement.members.length >= majority(this.#replica.state.members);
   }
 
+  /** After a round, forgets absent nodes that have been replaced, and ends the founding once all members are complete. */
+  review({ silent, tables, polls }: Round, own: TableStatus): void {
+    const { foundedAt, founding, members } = this.#replica.state;
+    for (const [node, table] of tables) if (table.ready) this.#restore(node);
+    for (const table of tables.values()) this.#learnLeft(table);
+    if (!polls || (silent.size > 0 && !this.tolerates(silent.size))) return;
+    const ready = [...tables.values()].filter((one) => one.ready && one.foundedAt === foundedAt);
+    // The absent nodes may have been replaced while this node was away.
+    const current = ready.filter((one) => !one.inDoubt && one.rosterSize <= this.#placement.members.length);
+    const doubting = 1 + [...tables.values()].filter((one) => one.inDoubt).length;
+    const isOutdated = this.isCutOff && doubting < members && current.length >= majority(members);
+    // A node that returns after it has left answers for nothing, so it may trust one peer, as a new node does.
+    const beginsAgain = this.#placement.arcs.length > 0 && this.#replica.state.complete.length === 0;
+    const allAreReady = ready.length === tables.size;
+    if (isOutdated || (beginsAgain && this.isInDoubt && current.length > 0)) this.reset();
+    else if (own.ready && !this.isCutOff)
+      this.#replace(allAreReady && silent.size === 0 && ![own, ...ready].some((one) => one.waits));
+    if (founding && own.ready && silent.size < majority(members) && allAreReady)
+      this.#replica.updateState({ founding: false });
+  }
+
   /** Forgets the absent nodes. */
   reset(): void {
     if (!this.#seesQuorum) for (const node of this.absent) this.#forgotten.add(node);
@@ -109,7 +131,7 @@ export class Roster {
   }
 
   /** Forgets the absent nodes, whose values have been copied. `isOver`: no owner waits for further copies. */
-  replace(isOver: boolean): void {
+  #replace(isOver: boolean): void {
     const nodes = isOver ? [] : this.missing.slice(0, leftMax);
     const { lost } = this.#replica.state;
     if (nodes.length === 0 ? lost !== undefined : nodes.join() !== lost?.nodes.join())
@@ -121,7 +143,7 @@ export class Roster {
 
   /** Forgets the absent nodes, which will not return. */
   acceptLoss(): void {
-    this.replace(true);
+    this.#replace(true);
     this.#lowerQuorum();
   }
 
@@ -150,12 +172,12 @@ export class Roster {
   }
 
   /** A node that leaves tells only the members that it sees, which on a ring are its neighbours. Others may list it too. */
-  learnLeft(peer: TableStatus): void {
+  #learnLeft(peer: TableStatus): void {
     for (const node of peer.left?.nodes ?? []) if (this.missing.includes(node)) this.remove(node);
   }
 
   /** A node that had left owns values again. */
-  restore(node: NodeId): void {
+  #restore(node: NodeId): void {
     if (this.#left.delete(node)) this.change(this.#placement);
   }
 
