@@ -79,6 +79,7 @@ export function dhtCodec(limits: WireLimits): Codec<DhtMessage> {
       case "compare":
         kind.value.handoff?.horizons.forEach(checkHorizon);
         kind.value.handoff?.spans.forEach(checkSpan);
+        kind.value.handoff?.ownSpans.forEach(checkSpan);
         return kind.value.ranges.forEach(checkRange);
       case "compared":
         checkTime(kind.value.table?.oldMs);

@@ -265,3 +265,28 @@ test("two nodes can leave together soon after two others have failed one by one 
   await stop("n4", "n5");
   t.deepEqual([await read("n1"), world.node("n1").metrics().complete], ["old", 1]);
 });
+
+test("a copy that passes through two nodes that leave does not make up for two lost owners [slow]", async (t) => {
+  const { world, stop } = await tableOf(7);
+  const many = Array.from({ length: 200 }, (_, i) => `m${i}`);
+  const all = (id, act) => world.call(id, (table) => Promise.all(many.map((key) => act(table, key))));
+  const heal = world.partition(
+    ["n3"],
+    world.ids.filter((id) => id !== "n3"),
+  );
+  await all("n1", (table, key) => table.put(key, 1));
+  const stopped = stop("n1", "n2");
+  heal();
+  await stopped;
+  for (const id of ["n3", "n6"]) {
+    await world.call(id, (table) => table.leave());
+    await stop(id);
+  }
+  const found = await all("n7", (table, key) =>
+    table.get(key, { timeoutMs: 100 }).then(
+      ({ value }) => value,
+      () => "throws",
+    ),
+  );
+  t.deepEqual([...new Set(found)].sort(), [1, "throws"]);
+});

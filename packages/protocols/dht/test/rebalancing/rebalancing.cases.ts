@@ -512,6 +512,7 @@ test("a node takes no horizon from a handoff if it has handed the values on sinc
     const handoff = {
       foundedAt: 5,
       spans: whole.spans,
+      ownSpans: [],
       horizons: pastHorizon(50).horizons.spans,
       generation,
     };

@@ -43,6 +43,13 @@ export class RangeSet {
     return after === upTo ? this.spans : this.without(upTo, after).spans;
   }
 
+  intersection(others: readonly Span[]): RangeSet {
+    const parts = others.flatMap((other) =>
+      this.spans.map(({ from, to }) => ({ from: Math.max(from, other.from), to: Math.min(to, other.to) })),
+    );
+    return new RangeSet().union(parts.filter(({ from, to }) => from < to));
+  }
+
   union(added: readonly Span[]): RangeSet {
     let { spans } = this;
     for (const { from, to } of added) {

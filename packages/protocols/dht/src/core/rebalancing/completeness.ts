@@ -26,7 +26,7 @@ export class Completeness {
   #standsIn: readonly Arc[] = [];
   /** The keys that it has acknowledged as a stand-in. */
   readonly #written: Set<string> = new Set();
-  /** The inherited ranges by the node that has left them. Unlike those of a node that stays, they are copies of their own. */
+  /** The inherited ranges by the node that was complete in them and has left. Each such node counts as a copy. */
   readonly #handoffs: Map<NodeId, RangeSet> = new Map();
   /** Whether an arc needs only another round. */
   isPostponed = false;
@@ -59,7 +59,11 @@ export class Completeness {
   /** The comparisons whose arcs have become complete in this round. `own` is this node's status. */
   judge(round: Round, own: TableStatus): readonly ArcComparison[] {
     const { complete, inherited, served, options } = this.#replica;
-    if (inherited.spans.length === 0) this.#handoffs.clear();
+    for (const [leaver, ranges] of this.#handoffs) {
+      const left = ranges.intersection(inherited.spans);
+      if (left.spans.length > 0) this.#handoffs.set(leaver, left);
+      else this.#handoffs.delete(leaver);
+    }
     const open = round.comparisons.filter(
       ({ arc, isOwned }) => isOwned && !complete.covers(arc.after, arc.upTo),
     );
@@ -125,12 +129,12 @@ export class Completeness {
     if (isInDoubt || copies.some((one) => one.all === 0))
       return { enough: candidates.filter((_, i) => copies[i]!.complete >= majority(members)), few: [] };
     if (!missesQuorum) return { enough: candidates, few: [] };
-    const left = [...this.#handoffs.values()].map(({ spans }) => ({
-      foundedAt: 0,
-      table: { ...own, complete: [...spans] },
-    }));
+    const leftOf = ({ compared }: ArcComparison): Source[] =>
+      [...this.#handoffs].flatMap(([leaver, { spans }]) =>
+        compared.get(leaver) ? [] : { foundedAt: 0, table: { ...own, complete: [...spans] } },
+      );
     const enough = candidates.filter(
-      (of) => Math.max(1, copiesOf(of, left).complete) > members - majority(members),
+      (of) => Math.max(1, copiesOf(of, leftOf(of)).complete) > members - majority(members),
     );
     return { enough, few: candidates.filter((of) => !enough.includes(of)) };
   }

@@ -7,6 +7,7 @@ import type { Round } from "./round.ts";
 
 /** Number of nodes of which a node remembers that they are lost, or have left its ring. */
 const leftMax = 64;
+const departedRounds = 10;
 
 /**
  * The nodes that may hold values. A list of live members omits the nodes behind a partition and those that have not restarted
@@ -17,8 +18,8 @@ export class Roster {
   #placement: Placement;
   /** Nodes that have handed over their values, but are still listed as members. A ring may list them only later. */
   #left: Set<NodeId> = new Set();
-  /** Like `#left`, until the members list them again. A peer that was starting may have missed their handoff. */
-  readonly departed: Set<NodeId> = new Set();
+  /** When each node has left, by the wall clock, until the members list it again. */
+  readonly #departedMs: Map<NodeId, number> = new Map();
   /** Number of members that have not left. */
   #staying = 0;
   /** The nodes that this one forgot when fewer than a quorum remained. They may still hand over their values. */
@@ -38,6 +39,14 @@ export class Roster {
 
   get left(): readonly NodeId[] {
     return [...this.#left].slice(-leftMax);
+  }
+
+  /** The nodes that have just left. A peer that was starting may have missed their handoff. Older news may be outdated. */
+  get departed(): readonly NodeId[] {
+    const { wall, repairIntervalMs } = this.#replica.options;
+    const isRecent = (wallMs: number): boolean =>
+      Math.abs(wall() - wallMs) < departedRounds * repairIntervalMs;
+    return [...this.#departedMs].flatMap(([node, wallMs]) => (isRecent(wallMs) ? node : []));
   }
 
   /** Whether the absent nodes may have all copies of a key, or may go on by themselves. */
@@ -80,8 +89,8 @@ export class Roster {
     this.#placement = placement;
     const listed = placement.members.filter((node) => this.#left.has(node));
     this.#left = new Set(placement.isDistant ? this.left : listed);
-    if (this.departed.size > 0)
-      for (const node of placement.members) if (!this.#left.has(node)) this.departed.delete(node);
+    if (this.#departedMs.size > 0)
+      for (const node of placement.members) if (!this.#left.has(node)) this.#departedMs.delete(node);
     this.#staying = placement.members.length - listed.length;
     if (this.#seesQuorum) this.#forgotten.clear();
     // The count does not fall with the members, so that an isolated node does not count itself as a majority.
@@ -156,8 +165,8 @@ export class Roster {
         lost: { nodes: lost.nodes.filter((one) => one !== node), isQuorum: false },
       });
     this.#left.add(node);
-    this.departed.add(node);
-    if (this.departed.size > leftMax) deleteOldest(this.departed);
+    this.#departedMs.set(node, this.#replica.options.wall());
+    if (this.#departedMs.size > leftMax) deleteOldest(this.#departedMs);
     this.#store(this.nodes);
     this.change(this.#placement);
     if (wasListed && this.#forgotten.size === 0) this.#lowerQuorum();

@@ -31,6 +31,8 @@ export class RangeReplica extends Replica implements Ranges {
   #agreedOldMs: number;
   /** Whether this node's clock was behind that majority in this run, so that it may have dated expiries too early. */
   #hasLagged = false;
+  /** The ranges in which this node was complete when it last ceased to be a member in this run. */
+  resigned: RangeSet = new RangeSet();
   /** Counts the ranges that this node has given up since its start. */
   releases = 0;
   /** The values that were never acknowledged, because most owners had no room. */
@@ -93,6 +95,11 @@ export class RangeReplica extends Replica implements Ranges {
     });
   }
 
+  resign(): void {
+    this.resigned = this.complete;
+    this.updateRanges({ complete: new RangeSet(), inherited: this.held });
+  }
+
   raiseHorizons(added: readonly Horizon[]): void {
     const horizons = this.horizons.raised(added);
     if (horizons !== this.horizons) this.updateRanges({ horizons });
@@ -102,6 +109,7 @@ export class RangeReplica extends Replica implements Ranges {
   release(after: Identifier, upTo: Identifier, isHandedOver: boolean): void {
     const { complete, inherited, served, horizons } = this;
     this.releases++;
+    this.resigned = this.resigned.without(after, upTo);
     if ([complete, inherited, served, horizons].every((ranges) => ranges.within(after, upTo).length === 0))
       return;
     this.updateRanges({
