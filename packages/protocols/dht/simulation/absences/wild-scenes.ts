@@ -144,13 +144,15 @@ const foundedApart: Scene = async (operator) => {
   await callers.write({ at: older });
   const isLate = callers.happens();
   await (isLate ? callers.outlastTombstones() : cluster.passDays(1));
-  if (isLate)
+  // With one copy, one clock is a majority, so it alone can make the younger table's values old.
+  const isOld = isLate || (cluster.majority === 1 && callers.ledger.hasWrongDates);
+  if (isOld)
     callers.ledger.excuse(
       "discarded",
       apartKeys.flatMap((key) => callers.ledger.of(key)),
     );
   await cluster.list(cluster.listed);
-  await operator.recover(isLate ? younger : []);
+  await operator.recover(isOld ? younger : []);
   for (const id of younger) await operator.leave(id);
   return true;
 };

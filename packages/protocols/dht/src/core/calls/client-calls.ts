@@ -144,8 +144,11 @@ export class ClientCalls {
     const writes = this.#writes.get(key)!;
     const follows = laterOf({ wallMs: retryWallMs!, logical: 0, writer: "" }, writes.boundOf(number))!;
     if (this.#options.merge) writes.again(call, this.entry(key, { ...entry!, since: undefined, follows }));
-    else if (writes.acknowledged > number) return false;
-    else writes.again(call, this.#inOrder(call, follows, writes));
+    else if (writes.acknowledged < number) writes.again(call, this.#inOrder(call, follows, writes));
+    else {
+      call.sure = writes.holders;
+      return false;
+    }
     return true;
   }
 

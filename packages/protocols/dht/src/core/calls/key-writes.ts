@@ -14,6 +14,8 @@ export class KeyWrites {
   latest: Stamp;
   /** The number of the last one that was acknowledged. */
   acknowledged = 0;
+  /** The nodes that have acknowledged it. */
+  holders: QuorumCall["sure"] = [];
   /** The last one that has failed. It may still have been stored. */
   failed: QuorumCall | undefined;
   readonly #open: Set<QuorumCall> = new Set();
@@ -47,8 +49,9 @@ export class KeyWrites {
   end(call: QuorumCall, isDone: boolean): void {
     const { failed } = this;
     this.#open.delete(call);
-    if (isDone) this.acknowledged = Math.max(this.acknowledged, call.number);
-    else if (call.number > (failed?.number ?? 0)) this.failed = call;
+    if (isDone && call.number > this.acknowledged)
+      [this.acknowledged, this.holders] = [call.number, call.sure];
+    else if (!isDone && call.number > (failed?.number ?? 0)) this.failed = call;
     this.#release(stampOf(call.entry!));
     if (failed) this.#release(stampOf(failed.entry!));
   }

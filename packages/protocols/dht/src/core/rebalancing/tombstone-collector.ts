@@ -9,12 +9,14 @@ import type { ArcComparison, Round } from "./round.ts";
 
 /** After all nodes have stopped for long, one that had missed deletions has this much time to return. */
 const heldMsMax = 3_600_000;
+const joiningRounds = 10;
 
 /** Drops old tombstones, and moves the horizons that take their place. INTERNALS.md has the rules. */
 export class TombstoneCollector {
   readonly #replica: RangeReplica;
   /** The order of the last entry from an earlier run. */
   readonly #loadedOrder: number;
+  #roundsSinceJoining = 0;
   #apartSinceMs: number | undefined;
   /** The store's order at several times of this run, by the wall clock. */
   #marks: { readonly order: number; readonly wallMs: number }[] = [];
@@ -45,6 +47,7 @@ export class TombstoneCollector {
     for (const [entry, count] of round.declinedBy)
       if (count > members - majority(members)) replica.markUnacknowledged(entry);
     this.#ageCopies(round);
+    this.#endJoining(round);
     const agreed = (mayDrop ? round.comparisons : []).flatMap((of) => {
       const oldMs = this.#agreedOldMs(round, of);
       return oldMs === undefined ? [] : { of, oldMs, limitMs: Math.min(oldMs, lackedMsIn(of) - 1) };
@@ -162,6 +165,14 @@ export class TombstoneCollector {
     const held = marks.findLastIndex((mark) => wallMs - mark.wallMs >= heldMs);
     this.#marks = marks.slice(Math.max(0, held));
     return marks[held]?.order;
+  }
+
+  /** A former owner may have raised its horizon while the values of a younger table arrived, and shows that a little later. */
+  #endJoining({ isOfAll }: Round): void {
+    const replica = this.#replica;
+    if (!replica.state.hasJoinedOlder || replica.served.spans.length > 0) this.#roundsSinceJoining = 0;
+    else if (isOfAll && ++this.#roundsSinceJoining > joiningRounds)
+      replica.updateState({ hasJoinedOlder: undefined });
   }
 
   /** A copy is no longer fresh once all owners have compared it. */
