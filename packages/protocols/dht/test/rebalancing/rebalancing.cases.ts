@@ -528,6 +528,14 @@ test("a node takes no horizon from a handoff if it has handed the values on sinc
   );
 });
 
+test("a node that sees only itself does not become complete in an older table of which a handoff has told it", (t) => {
+  const node = new Node(member([], 9, { members: 1, founding: true }), {}, "s");
+  const handoff = { foundedAt: 5, spans: [], ownSpans: [], horizons: [], founding: false };
+  node.rebalancer.answer("f", { ranges: [], handoff }, 0);
+  node.round();
+  t.deepEqual([node.replica.state.foundedAt, node.replica.complete.spans], [5, []]);
+});
+
 test("old tombstones leave their room to the values that hold them up", (t) => {
   const node = new Node(
     member([tombstone("d"), tombstone("e")], 5, {}, { bytesMax: 130 }),
