@@ -115,7 +115,9 @@ export class Callers {
       if (error instanceof AwayTooLongError || (error instanceof TableFullError && op === "put")) return;
       if (!(error instanceof TooFewHoldersError)) throw error;
       if (!isDue) return;
-      const mayBeTied = op === "get" && this.ledger.hasWrongDates && upCount === cluster.majority;
+      // A clock that was set back can have passed its error on to one copy.
+      const wrongCount = cluster.setBackAt > 0 ? 2 : 1;
+      const mayBeTied = op === "get" && this.ledger.hasWrongDates && upCount - wrongCount < cluster.majority;
       if (mayBeTied && error.message.includes("expired")) return cluster.stage.except("disputed-expiry");
       throw this.violation("liveness", key, `cannot ${op} on ${process}: ${error.message}`);
     }

@@ -51,21 +51,27 @@ const judgeOwners: Judge = ({ history, running }, { options, zones }) => {
 };
 
 /** Each node is complete, only owners store a key, and tombstones end. */
-const judgeEntries: Judge = ({ use, history, running, idle }, { options, wrongClock }) => {
+const judgeEntries: Judge = ({ use, history, changes, running, idle }, { options, wrongClock }) => {
   const gauges = running.map(({ id, samples }) => ({
     id,
     values: samples.findLast(({ atMs }) => atMs <= idle.untilMs)!.values,
   }));
   const busy = gauges.find(({ values }) => values.complete !== 1 || values.calls !== 0);
   if (busy) return `${busy.id} has not settled: ${JSON.stringify(busy.values)}`;
+  // A deletion removes only the siblings that it has read, and a second table has none of the first one's.
+  const mayBeInSecondTable = (call: Operation<Call>): boolean =>
+    sourceOf(use) === "gossip" &&
+    changesNear(changes, call, brieflyMs).some(
+      ({ kind, nodes }) => kind === "grow" && nodes.includes(nodeOf(call)),
+    );
+  const removes = (call: Operation<Call>): boolean =>
+    call.input.op === "delete" && call.outcome === "ok" && !(options.siblings && mayBeInSecondTable(call));
   const mayStay = (writes: readonly Operation<Call>[]): boolean =>
     !use.age ||
     // A wrong clock dates the keys that its node writes.
     writes.some((write) => nodeOf(write) === wrongClock?.id && overlaps(write, wrongClock)) ||
     writes.some(
-      (put) =>
-        put.input.op === "put" &&
-        !writes.findLast((one) => one.input.op === "delete" && one.outcome === "ok" && precedes(put, one)),
+      (put) => put.input.op === "put" && !writes.findLast((one) => removes(one) && precedes(put, one)),
     );
   const byKey = Map.groupBy(history.filter(isWrite), ({ input }) => input.key);
   const keys = [...byKey.values()].filter(mayStay).length;

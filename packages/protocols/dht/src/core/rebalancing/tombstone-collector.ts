@@ -56,7 +56,8 @@ export class TombstoneCollector {
     const heldOrder = this.#heldOrder();
     if (!mayDrop) return false;
     const agreedOldMs = Math.max(0, ...agreed.map(({ oldMs }) => oldMs));
-    if (agreed.length > 0) replica.agreeOn(agreedOldMs);
+    // A majority of one is only this node's clock, which may have been wrong.
+    if (agreed.length > 0) replica.agreeOn(members > 1 ? agreedOldMs : 0);
     this.#endConversion(round, agreed, heldOrder !== undefined);
     const ownMs = replica.keepsForRoom ? (replica.excessUntilMs() ?? 0) : round.oldMs;
     const limits = agreed.map(({ of, limitMs }) => ({ arc: of.arc, limitMs: Math.min(limitMs, ownMs) }));
