@@ -100,7 +100,6 @@ export const suite: Suite<Node, Step> = {
     "clock-order":
       "With a wrong clock, a stand-in's write and a lost holder's write were ordered by their dates.",
     "stand-in-room": "With one copy, a key returned after its stand-in had no room for the tombstone.",
-    "returning-holder": "With one copy, a holder that had just returned served an old value.",
     "disputed-expiry": "A read failed, because a wrong clock left no majority that agreed on an expiry.",
     stopped: "A node stopped after it had been away for longer than tombstones are kept.",
     "accepted-loss": "After `acceptLoss()`, a write that only the lost nodes had counts as failed.",

@@ -29,8 +29,6 @@ export class Callers {
   random: Random = seededRandom(0);
   /** The number of the next write. */
   next = 1;
-  /** With one copy, a holder that has just returned, and whose stand-in may have later writes. */
-  returning: NodeId | undefined;
   readonly #cluster: Cluster;
   /** The last read of each key, and the number of the next write at that time. */
   readonly #reads: Map<string, { readonly seen: string; readonly next: number }> = new Map();
@@ -129,8 +127,7 @@ export class Callers {
     const items = numbersIn(values.flat().join());
     this.#reads.set(key, { seen, next: this.next });
     const fault = this.ledger.judge(key, items, [nowMs, this.#cluster.nowMs], stage.except);
-    if (fault && agreed.includes(this.returning!)) stage.except("returning-holder");
-    else if (fault?.endsWith("expired") && this.#mayInherit(key, items[0]!, agreed))
+    if (fault?.endsWith("expired") && this.#mayInherit(key, items[0]!, agreed))
       stage.except("inherited-expiry");
     else if (fault)
       throw this.violation("history", key, `${fault}. ${id} has read [${items}] from ${agreed}.`);

@@ -47,11 +47,9 @@ export class Operator {
     const { cluster, callers } = this;
     const wasOmitted = ids.some((id) => !cluster.listed.includes(id));
     if (wasOmitted) await cluster.list([...new Set([...cluster.listed, ...ids])]);
-    if (wasOmitted && cluster.settings.copies === 1) callers.returning = ids[0];
     await cluster.start(ids);
     cluster.isDegraded ||= mayStop;
     await callers.call(["get", "get", "get", "put", "delete"], callers.happens() ? { at: ids } : {});
-    callers.returning = undefined;
     await this.recover(mayStop ? ids : []);
   }
 

@@ -40,6 +40,29 @@ for (const event of ["nothing else", "a restart of the writer"])
     t.deepEqual((await call("get")).values, ["milk", "tea", "rice"]);
   });
 
+for (const when of ["at its start", "only later"])
+  test.serial(`a returning holder that lists its stand-in ${when} reads no old value`, async (t) => {
+    const seen = { n1: ["n1", "n2"], n2: ["n1", "n2"] };
+    const start = (host) => createDht(host, { members: () => seen[host.id], copies: 1 });
+    const world = new World({ seed: 1, nodes: 2, start });
+    const putAll = (value) =>
+      world.call("n1", (table) => Promise.all(keys.map((key) => table.put(key, value))));
+    await world.runFor(2_000);
+    await putAll("old");
+    world.crash("n2");
+    seen.n1 = ["n1"];
+    await world.runFor(2_000);
+    await putAll("new");
+    if (when === "only later") seen.n2 = ["n2"];
+    world.start("n2");
+    if (when === "only later") await world.runFor(2_000);
+    // The stand-in has not noticed the return, so it hands nothing over.
+    seen.n2 = ["n1", "n2"];
+    if (when === "only later") await world.runFor(1_000);
+    const read = await world.call("n2", (table) => Promise.all(keys.map((key) => table.get(key))));
+    t.deepEqual(new Set(read.map(({ value }) => value)), new Set(["new"]));
+  });
+
 test("a writer id whose last use is forgotten is used again only if the new holder has it", (t) => {
   const dots = new Dots("a", 1);
   const write = (key, seen = new Map(), there = new Map()) => {
