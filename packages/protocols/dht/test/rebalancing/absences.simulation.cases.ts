@@ -290,3 +290,36 @@ test("a copy that passes through two nodes that leave does not make up for two l
   );
   t.deepEqual([...new Set(found)].sort(), [1, "throws"]);
 });
+
+test("a second table keeps its merged write after an absent node has added a deleted one [slow]", async (t) => {
+  const older = ["n1", "n2", "n3"];
+  const seen = { n1: older, n2: older, n3: older, n4: ["n4"] };
+  const start = (host) =>
+    createDht(host, { members: () => seen[host.id], merge: union, repairIntervalMs: 1_000 });
+  const world = new World({ seed: 1, nodes: 4, start });
+  world.crash("n4");
+  await world.call("n1", (table) => table.put("k", ["old"]));
+  await world.runFor(1_500);
+  world.crash("n3");
+  await world.call("n1", (table) => table.delete("k"));
+  await world.runFor(6_000);
+  for (const id of world.ids) world.jump(id, 11 * day);
+  await world.runFor(10_000);
+  t.is(world.node("n1").metrics().entries, 0);
+  world.start("n4");
+  await world.call("n4", (table) => table.put("k", ["new"]));
+  const heal = world.partition(["n1", "n2"], ["n3", "n4"]);
+  for (const id of world.ids) seen[id] = world.ids;
+  world.start("n3");
+  await world.runFor(10_000);
+  heal();
+  await world.runFor(8_000);
+  // It has the only copy, so it stops instead of dropping it.
+  const found = await world.call("n4", (table) =>
+    table.get("k").then(
+      ({ value }) => value,
+      ({ code }) => code,
+    ),
+  );
+  t.is(found, "DHT_AWAY_TOO_LONG");
+});

@@ -208,8 +208,7 @@ export class RangeReplica extends Replica implements Ranges {
     for (const { entry, held, sinceMs } of taken) {
       if (entry.deleted || store.get(entry.key) === held) continue;
       this.earliestCopyMs = Math.min(this.earliestCopyMs, sinceMs);
-      // A merged value is refused as a whole, also for an old write that was only just added to it.
-      if (held?.deleted !== false || !this.options.merge || sinceMs <= this.oldMs) freshCopies.add(entry.key);
+      if (held?.deleted !== false || !this.options.merge) freshCopies.add(entry.key);
     }
     return keys.length > 0 ? { ...outcome, refused: { keys } } : outcome;
   }
