@@ -63,6 +63,39 @@ for (const when of ["at its start", "only later"])
     t.deepEqual(new Set(read.map(({ value }) => value)), new Set(["new"]));
   });
 
+test.serial("two holders that return together ask the node that stood in for both", async (t) => {
+  const all = ["n1", "n2", "n3"];
+  let remaining = all;
+  const start = (host) => createDht(host, { members: () => (host.id === "n1" ? remaining : all), copies: 1 });
+  const world = new World({ seed: 1, nodes: 3, start });
+  const each = (id, act) => world.call(id, (table) => Promise.all(keys.map((key) => act(table, key))));
+  await world.runFor(2_000);
+  await each("n1", (table, key) => table.put(key, "old"));
+  for (const id of ["n2", "n3"]) world.crash(id);
+  remaining = ["n1"];
+  await world.runFor(2_000);
+  await each("n1", (table, key) => table.delete(key));
+  for (const id of ["n2", "n3"]) world.start(id);
+  const read = await each("n2", (table, key) => table.get(key));
+  t.deepEqual(new Set(read.map(({ value }) => value)), new Set([undefined]));
+});
+
+test.serial("a node that has restarted as a table of one answers while a second one joins", async (t) => {
+  let members = ["n1"];
+  const start = (host) => createDht(host, { members: () => members, copies: 1, handoffBytesPerSecond: 100 });
+  const world = new World({ seed: 1, nodes: 2, start });
+  const each = (act) => world.call("n1", (table) => Promise.all(keys.map((key) => act(table, key))));
+  world.crash("n2");
+  await each((table, key) => table.put(key, "old"));
+  for (const what of ["crash", "start"]) world[what]("n1");
+  await world.runFor(2_000);
+  members = ["n1", "n2"];
+  world.start("n2");
+  await world.runFor(500);
+  const read = await each((table, key) => table.get(key, { timeoutMs: 500 }));
+  t.deepEqual(new Set(read.map(({ value }) => value)), new Set(["old"]));
+});
+
 test("a writer id whose last use is forgotten is used again only if the new holder has it", (t) => {
   const dots = new Dots("a", 1);
   const write = (key, seen = new Map(), there = new Map()) => {
