@@ -68,8 +68,8 @@ const judgeEntries: Judge = ({ use, history, changes, running, idle }, { options
     call.input.op === "delete" && call.outcome === "ok" && !(options.siblings && mayBeInSecondTable(call));
   const mayStay = (writes: readonly Operation<Call>[]): boolean =>
     !use.age ||
-    // A wrong clock dates the keys that its node writes.
-    writes.some((write) => nodeOf(write) === wrongClock?.id && overlaps(write, wrongClock)) ||
+    // A wrong clock dates its node's writes, and those that its node refuses as too old.
+    writes.some((write) => wrongClock && overlaps(write, wrongClock)) ||
     writes.some(
       (put) => put.input.op === "put" && !writes.findLast((one) => removes(one) && precedes(put, one)),
     );
