@@ -96,6 +96,48 @@ test.serial("a node that has restarted as a table of one answers while a second 
   t.deepEqual(new Set(read.map(({ value }) => value)), new Set(["old"]));
 });
 
+test.serial("a holder that restarts during a slow handoff answers for the keys that it keeps", async (t) => {
+  let members = ["n1", "n2"];
+  const start = (host) =>
+    createDht(host, { members: () => members, copies: 1, handoffBytesPerSecond: 20_000 });
+  const world = new World({ seed: 1, nodes: 3, start });
+  world.crash("n3");
+  await world.runFor(2_000);
+  const many = Array.from({ length: 400 }, (_, i) => `k${i}`);
+  await world.call("n1", (table) => Promise.all(many.map((key) => table.put(key, key.padEnd(10_000)))));
+  members = ["n1", "n2", "n3"];
+  world.start("n3");
+  await world.runFor(1_500);
+  for (const what of ["crash", "start"]) world[what]("n1");
+  const read = await world.call("n2", (table) => Promise.all(keys.map((key) => table.get(key))));
+  t.deepEqual(
+    read.map(({ value }) => value.trim()),
+    keys,
+  );
+});
+
+test.serial("a node that returns long after all but one have left learns that they did", async (t) => {
+  let members = ["n1", "n2", "n3", "n4"];
+  const world = new World({
+    seed: 1,
+    nodes: 4,
+    start: (host) => createDht(host, { members: () => members }),
+  });
+  await world.runFor(3_000);
+  await world.call("n1", (table) => table.put("key", "value"));
+  for (const id of ["n4", "n2", "n3"]) {
+    if (id !== "n4") await world.call(id, (table) => table.leave());
+    world.crash(id);
+    members = members.filter((other) => other !== id);
+    await world.runFor(5_000);
+  }
+  await world.runFor(360_000);
+  members = ["n1", "n4"];
+  world.start("n4");
+  await world.runFor(10_000);
+  t.is((await world.call("n1", (table) => table.get("key"))).value, "value");
+});
+
 test("a writer id whose last use is forgotten is used again only if the new holder has it", (t) => {
   const dots = new Dots("a", 1);
   const write = (key, seen = new Map(), there = new Map()) => {

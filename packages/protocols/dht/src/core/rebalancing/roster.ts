@@ -18,8 +18,8 @@ export class Roster {
   #placement: Placement;
   /** Nodes that have handed over their values, but are still listed as members. A ring may list them only later. */
   #left: Set<NodeId> = new Set();
-  /** When each node has left, by the wall clock, until the members list it again. */
-  readonly #departedMs: Map<NodeId, number> = new Map();
+  /** The nodes that have left, until the members list them again. Each has the time of the first doubt since then. */
+  readonly #departed: Map<NodeId, number | undefined> = new Map();
   /** Number of members that have not left. */
   #staying = 0;
   /** The nodes that this one forgot when fewer than a quorum remained. They may still hand over their values. */
@@ -41,12 +41,12 @@ export class Roster {
     return [...this.#left].slice(-leftMax);
   }
 
-  /** The nodes that have just left. A peer that was starting may have missed their handoff. Older news may be outdated. */
+  /** The nodes that have left, for peers that missed their handoff. A node in doubt may miss their return, so its news ends. */
   get departed(): readonly NodeId[] {
     const { wall, repairIntervalMs } = this.#replica.options;
-    const isRecent = (wallMs: number): boolean =>
-      Math.abs(wall() - wallMs) < departedRounds * repairIntervalMs;
-    return [...this.#departedMs].flatMap(([node, wallMs]) => (isRecent(wallMs) ? node : []));
+    const isCurrent = (doubtMs: number | undefined): boolean =>
+      doubtMs === undefined || Math.abs(wall() - doubtMs) < departedRounds * repairIntervalMs;
+    return [...this.#departed].flatMap(([node, doubtMs]) => (isCurrent(doubtMs) ? node : []));
   }
 
   /** Whether the absent nodes may have all copies of a key, or may go on by themselves. */
@@ -89,8 +89,8 @@ export class Roster {
     this.#placement = placement;
     const listed = placement.members.filter((node) => this.#left.has(node));
     this.#left = new Set(placement.isDistant ? this.left : listed);
-    if (this.#departedMs.size > 0)
-      for (const node of placement.members) if (!this.#left.has(node)) this.#departedMs.delete(node);
+    if (this.#departed.size > 0)
+      for (const node of placement.members) if (!this.#left.has(node)) this.#departed.delete(node);
     this.#staying = placement.members.length - listed.length;
     if (this.#seesQuorum) this.#forgotten.clear();
     // The count does not fall with the members, so that an isolated node does not count itself as a majority.
@@ -102,6 +102,9 @@ export class Roster {
     this.#store(this.nodes);
     // New nodes must not make up for the absent ones.
     if (!this.isInDoubt) this.#store([...this.absent, ...placement.members]);
+    else
+      for (const [node, doubtMs] of this.#departed)
+        this.#departed.set(node, doubtMs ?? this.#replica.options.wall());
   }
 
   #isAbsent(node: NodeId): boolean {
@@ -165,8 +168,8 @@ export class Roster {
         lost: { nodes: lost.nodes.filter((one) => one !== node), isQuorum: false },
       });
     this.#left.add(node);
-    this.#departedMs.set(node, this.#replica.options.wall());
-    if (this.#departedMs.size > leftMax) deleteOldest(this.#departedMs);
+    this.#departed.set(node, undefined);
+    if (this.#departed.size > leftMax) deleteOldest(this.#departed);
     this.#store(this.nodes);
     this.change(this.#placement);
     if (wasListed && this.#forgotten.size === 0) this.#lowerQuorum();

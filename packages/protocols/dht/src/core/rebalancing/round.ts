@@ -46,6 +46,8 @@ export class Round {
   readonly horizons: Horizons;
   /** Whether it asks the members for their status, also those that share no arc with this node. */
   polls = false;
+  /** Whether it only asks the nodes that may have stood in for this one. */
+  asksStandIns = false;
   missesNodes = false;
   hasNotified = false;
   /** The nodes that need another round, for example because they did not reply or had no room. They get no further values. */
