@@ -57,3 +57,8 @@ export function straight(after: Identifier, upTo: Identifier): readonly Span[] {
         { from: 0, to },
       ];
 }
+
+/** A span as (after, upTo]. */
+export function boundsOf({ from, to }: Span): { readonly after: Identifier; readonly upTo: Identifier } {
+  return { after: (from || 2 ** identifierBits) - 1, upTo: to - 1 };
+}

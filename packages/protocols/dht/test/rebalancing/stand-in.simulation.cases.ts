@@ -1,4 +1,5 @@
 // A node that stands in for a lost holder, or was cut off, does not answer for what it has not seen.
+import { sleep } from "@coterie/host";
 import { simulate, World } from "@coterie/simulation";
 import test from "ava";
 import { suite } from "../../simulation/dht-one-copy.suite.ts";
@@ -78,6 +79,30 @@ test.serial("two holders that return together ask the node that stood in for bot
   for (const id of ["n2", "n3"]) world.start(id);
   const read = await each("n2", (table, key) => table.get(key));
   t.deepEqual(new Set(read.map(({ value }) => value)), new Set([undefined]));
+});
+
+test.serial("a holder that returns without its neighbour reads no deleted key in a merged arc", async (t) => {
+  let members = ["n1", "n2", "n3"];
+  const start = (host) => createDht(host, { members: () => members, copies: 1 });
+  const world = new World({ seed: 1, nodes: 3, start });
+  const each = (id, act) => world.call(id, (table) => Promise.all(keys.map((key) => act(table, key))));
+  await world.runFor(2_000);
+  await each("n1", (table, key) => table.put(key, "old"));
+  for (const id of ["n2", "n3"]) world.crash(id);
+  members = ["n1"];
+  await world.runFor(2_000);
+  await each("n1", (table, key) => table.delete(key));
+  members = ["n1", "n2"];
+  world.start("n2");
+  const read = new Set();
+  // The gap between two rounds is short.
+  await each("n2", async (table, key) => {
+    for (let i = 0; i < 40; i++) {
+      read.add((await table.get(key)).value);
+      await sleep(world.host("n2").clock, 1);
+    }
+  });
+  t.deepEqual(read, new Set([undefined]));
 });
 
 test.serial("a node that has restarted as a table of one answers while a second one joins", async (t) => {
