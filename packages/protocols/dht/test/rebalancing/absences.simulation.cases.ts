@@ -236,6 +236,35 @@ test("with a short keepDeletedMs, a returning node discards and warns, but one f
   }
 });
 
+test("a node that began alone with an empty table later discards like any other [slow]", async (t) => {
+  const all = ["n1", "n2", "n3", "n4"];
+  let [own, others] = [["n4"], all.slice(0, 3)];
+  const members = (id) => (id === "n4" ? own : others);
+  const start = (host) =>
+    createDht(host, { members: () => members(host.id), keepDeletedMs: 10_000, repairIntervalMs: 1_000 });
+  const world = new World({ seed: 1, nodes: 4, start });
+  const each = (id, act) => world.call(id, (table) => Promise.all(keys.map((key) => act(table, key))));
+  world.crash("n4");
+  await world.runFor(2_000);
+  world.start("n4");
+  await world.runFor(2_000);
+  own = others = all;
+  await world.runFor(15_000);
+  await each("n1", (table, key) => table.put(key, "old"));
+  await world.runFor(3_000);
+  world.crash("n4");
+  others = all.slice(0, 3);
+  await world.runFor(2_000);
+  await each("n1", (table, key) => table.delete(key));
+  await world.runFor(15_000);
+  others = all;
+  world.start("n4");
+  await world.runFor(3_000);
+  const read = await each("n4", (table, key) => table.get(key));
+  t.deepEqual(new Set(read.map(({ value }) => value)), new Set([undefined]));
+  t.regex(world.warnings.at(-1).text, /has dropped old values/);
+});
+
 test("the nodes that know of deletions do not leave before the last one has learned of them [slow]", async (t) => {
   const members = ["n1", "n2", "n3"];
   const options = { members: () => members, whenAwayTooLong: "discard" };

@@ -1,5 +1,5 @@
 import type { NodeId } from "@coterie/host";
-import type { Horizon } from "../../gen/dht.ts";
+import type { Horizon, Span } from "../../gen/dht.ts";
 import { straight } from "../identifiers.ts";
 import { type Arc, majority } from "../placement/member-placement.ts";
 import { RangeSet } from "../placement/range-set.ts";
@@ -169,9 +169,12 @@ export class TombstoneCollector {
   }
 
   /** A former owner may have raised its horizon while the values of a younger table arrived, and shows that a little later. */
-  #endJoining({ isOfAll }: Round): void {
+  #endJoining({ isOfAll, placement }: Round): void {
     const replica = this.#replica;
-    if (!replica.state.hasJoinedOlder || replica.served.spans.length > 0) this.#roundsSinceJoining = 0;
+    // No round hands over an empty range that this node does not own, so it stays in `served`.
+    const isInUse = (span: Span): boolean =>
+      placement.ownedRanges.intersection([span]).spans.length > 0 || !replica.store.in(span).next().done;
+    if (!replica.state.hasJoinedOlder || replica.served.spans.some(isInUse)) this.#roundsSinceJoining = 0;
     else if (isOfAll && ++this.#roundsSinceJoining > joiningRounds)
       replica.updateState({ hasJoinedOlder: undefined });
   }
