@@ -85,6 +85,20 @@ test("no node stops after a month's shutdown, if the one that had missed deletio
   t.deepEqual([await read("n3"), world.node("n3").metrics().entries], ["missing", 0]);
 });
 
+test("a clock that is set back does not end that hour", async (t) => {
+  const { world, each, read, stop, start, passDays } = await tableOf(3);
+  await stop("n3");
+  await each("n1", (table, key) => table.delete(key));
+  await stop("n1", "n2");
+  await passDays(30);
+  world.jump("n1", 20 * day);
+  await start("n1", "n2");
+  world.jump("n1", -20 * day);
+  await world.runFor(5_000);
+  await start("n3");
+  t.is(await read("n3"), "missing");
+});
+
 test("a node that has left returns with its old folder after a month, and does not stop [slow]", async (t) => {
   const { world, each, read, stop, start, passDays } = await tableOf(4);
   await world.call("n4", (table) => table.leave());

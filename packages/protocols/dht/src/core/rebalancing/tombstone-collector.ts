@@ -147,9 +147,10 @@ export class TombstoneCollector {
   /** For a run that is too young to hold tombstones: the date up to which an earlier run has found them old, or 0. */
   #takeAgedMs(oldMs: number): number {
     const replica = this.#replica;
-    const { aged } = replica.state;
     const wallMs = Math.floor(replica.options.wall());
-    if (aged && Math.abs(wallMs - aged.wallMs) < this.#heldMs) return 0;
+    // If the clock was set back, the wait begins again.
+    const aged = (replica.state.aged?.wallMs ?? 0) <= wallMs ? replica.state.aged : undefined;
+    if (aged && wallMs - aged.wallMs < this.#heldMs) return 0;
     if (replica.store.oldestTombstoneMs <= oldMs) replica.updateState({ aged: { oldMs, wallMs } });
     return aged?.oldMs ?? 0;
   }
