@@ -60,8 +60,10 @@ const shutdown: Scene = async (operator) => {
   cluster.crash(others);
   cluster.skip(callers.pick([3, 30]) * cluster.dayMs);
   await cluster.start(others);
+  const startedAt = cluster.world.now;
   if (callers.happens()) await cluster.passDays(1 / 48);
-  await operator.bringBack(late);
+  // A node cannot tell a jump of its clock from the end of the hour in which the late one may return.
+  await operator.bringBack(late, cluster.setForwardAt >= startedAt);
   return true;
 };
 

@@ -57,6 +57,8 @@ export class Cluster {
   nextErrorMs: number | undefined;
   /** When the clock of n1 was last set back, in world time. */
   setBackAt = 0;
+  /** When it was last set forward. */
+  setForwardAt = 0;
   /** The nodes that have had to copy again what they had acknowledged. */
   readonly hasLostDisk: Set<NodeId> = new Set();
   #errorMs = 0;
@@ -160,6 +162,7 @@ export class Cluster {
     if (ms !== this.#errorMs) this.note(`the clock of n1 is off by ${ms / realDayMs} real days`);
     if (ms !== 0) this.stage.count("wrong clock");
     if (ms < this.#errorMs) this.setBackAt = this.world.now;
+    if (ms > this.#errorMs) this.setForwardAt = this.world.now;
     this.world.jump("n1", ms - this.#errorMs);
     [this.#errorMs, this.nextErrorMs] = [ms, undefined];
   }
