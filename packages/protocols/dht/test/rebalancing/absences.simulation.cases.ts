@@ -99,6 +99,36 @@ test("a clock that is set back does not end that hour", async (t) => {
   t.is(await read("n3"), "missing");
 });
 
+test("a deletion that has failed in a month's partition stops no node of the majority [slow]", async (t) => {
+  let isApart = false;
+  const start = (host, ids) =>
+    createDht(host, {
+      members: () => ids.filter((id) => !isApart || (id === "n4") === (host.id === "n4")),
+      repairIntervalMs: 1_000,
+    });
+  const world = new World({ seed: 1, nodes: 6, start });
+  const many = Array.from({ length: 200 }, (_, i) => `k${i}`);
+  const each = (id, some, act) =>
+    world.call(id, (table) => Promise.allSettled(some.map((key) => act(table, key))));
+  await world.runFor(2_000);
+  await each("n1", many.slice(0, 40), (table, key) => table.put(key, "old"));
+  const heal = world.partition(["n4"], ["n1", "n2", "n3", "n5", "n6"]);
+  await each("n4", many.slice(0, 40), (table, key) => table.delete(key, { timeoutMs: 300 }));
+  isApart = true;
+  await world.runFor(3_000);
+  await each("n1", many.slice(40), (table, key) => table.delete(key));
+  await world.runFor(1_500);
+  for (const id of world.ids) world.jump(id, 30 * day);
+  await world.runFor(3_000);
+  heal();
+  isApart = false;
+  await world.runFor(5_000);
+  t.deepEqual(
+    world.warnings.filter(({ text }) => text.includes("has stopped")),
+    [],
+  );
+});
+
 test("a node that has left returns with its old folder after a month, and does not stop [slow]", async (t) => {
   const { world, each, read, stop, start, passDays } = await tableOf(4);
   await world.call("n4", (table) => table.leave());

@@ -106,7 +106,8 @@ export class TombstoneCollector {
         const isHeld = order <= heldOrder || (order <= this.#loadedOrder && wallMs <= agedMs);
         const isDue = wallMs <= limitMs && isHeld;
         if (isDue) latestMs = Math.max(latestMs, wallMs);
-        if (isDue || wallMs <= horizons.at(id)) keys.push(entry.key);
+        const isPassed = wallMs <= horizons.at(id) && (isHeld || !replica.lateTombstones.has(entry));
+        if (isDue || isPassed) keys.push(entry.key);
       }
       if (latestMs > 0) raised.push(...spansOf(arc, latestMs));
     }

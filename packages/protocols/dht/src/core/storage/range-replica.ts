@@ -39,6 +39,8 @@ export class RangeReplica extends Replica implements Ranges {
   readonly #unacknowledged: WeakSet<Entry> = new WeakSet();
   /** The keys of values that were copied since their last round with all owners. Their source still has them. */
   readonly freshCopies: Set<string> = new Set();
+  /** The tombstones that a round has brought to a replica with the value. Further nodes may still have that value. */
+  readonly lateTombstones: WeakSet<Entry> = new WeakSet();
   /** The date of the earliest write that a copy has added. Each round resets it. */
   earliestCopyMs: number = Number.POSITIVE_INFINITY;
 
@@ -206,7 +208,9 @@ export class RangeReplica extends Replica implements Ranges {
       extraBytes,
     );
     for (const { entry, held, sinceMs } of taken) {
-      if (entry.deleted || store.get(entry.key) === held) continue;
+      const stored = store.get(entry.key);
+      if (stored?.deleted && held?.deleted === false) this.lateTombstones.add(stored);
+      if (entry.deleted || stored === held) continue;
       this.earliestCopyMs = Math.min(this.earliestCopyMs, sinceMs);
       if (held?.deleted !== false || !this.options.merge) freshCopies.add(entry.key);
     }
