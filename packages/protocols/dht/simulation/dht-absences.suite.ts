@@ -96,7 +96,8 @@ export const suite: Suite<Node, Step> = {
     perform: () => undefined,
   },
   exceptions: {
-    "inherited-expiry": "A value expired late, after it was copied from a node whose clock was set back.",
+    "inherited-expiry":
+      "A value expired late or early, after it was copied from a node whose clock had jumped.",
     "clock-order":
       "With a wrong clock, a stand-in's write and a lost holder's write were ordered by their dates.",
     "stand-in-room": "With one copy, a key returned after its stand-in had no room for the tombstone.",

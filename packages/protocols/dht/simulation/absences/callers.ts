@@ -127,7 +127,11 @@ export class Callers {
     const items = numbersIn(values.flat().join());
     this.#reads.set(key, { seen, next: this.next });
     const fault = this.ledger.judge(key, items, [nowMs, this.#cluster.nowMs], stage.except);
-    if (fault?.endsWith("expired") && this.#mayInherit(key, items[0]!, agreed))
+    if (
+      fault?.endsWith("expired")
+        ? this.#mayInherit(key, items[0]!, agreed)
+        : fault && this.#mayEndEarly(key, items)
+    )
       stage.except("inherited-expiry");
     else if (fault)
       throw this.violation("history", key, `${fault}. ${id} has read [${items}] from ${agreed}.`);
@@ -139,6 +143,14 @@ export class Callers {
     const { atMs, holders = [] } = this.ledger.of(key).find(({ number }) => number === item)!;
     const hasCopied = (id: NodeId): boolean => !holders.includes(id) || this.#cluster.hasLostDisk.has(id);
     return atMs <= this.#cluster.setBackAt && agreed.some((id) => id !== "n1" && hasCopied(id));
+  }
+
+  /** Whether the key is missing after a failed put that others may have copied from n1, after its clock had jumped forward. */
+  #mayEndEarly(key: string, items: readonly number[]): boolean {
+    const { atMs, expiry, isAcknowledged } = this.ledger.of(key).at(-1)!;
+    return (
+      items.length === 0 && expiry !== undefined && !isAcknowledged && atMs <= this.#cluster.setForwardAt
+    );
   }
 
   /** Without `bytes`, it deletes the key. */

@@ -167,6 +167,10 @@ export class Cluster {
     [this.#errorMs, this.nextErrorMs] = [ms, undefined];
   }
 
+  get isClockSlow(): boolean {
+    return this.#errorMs < 0;
+  }
+
   /** Moves all wall clocks forward. */
   skip(ms: number): void {
     this.note(`${(ms / this.dayMs).toFixed(1)} days pass`);
