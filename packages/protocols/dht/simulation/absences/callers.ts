@@ -138,11 +138,14 @@ export class Callers {
     return items;
   }
 
-  /** Whether a value is older than a backward jump of n1's clock, and a node that may have copied it from n1 has replied. */
+  /** Whether a value is older than a backward jump of n1's clock, and a node that has copied it from n1, or now does, has replied. */
   #mayInherit(key: string, item: number, agreed: readonly NodeId[]): boolean {
     const { atMs, holders = [] } = this.ledger.of(key).find(({ number }) => number === item)!;
     const hasCopied = (id: NodeId): boolean => !holders.includes(id) || this.#cluster.hasLostDisk.has(id);
-    return atMs <= this.#cluster.setBackAt && agreed.some((id) => id !== "n1" && hasCopied(id));
+    const isRepaired = agreed.join() === "n1" && this.#cluster.majority > 1;
+    return (
+      atMs <= this.#cluster.setBackAt && (isRepaired || agreed.some((id) => id !== "n1" && hasCopied(id)))
+    );
   }
 
   /** Whether the key is missing after a failed put that others may have copied from n1, after its clock had jumped forward. */
