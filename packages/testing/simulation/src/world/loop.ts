@@ -1,6 +1,8 @@
+import type { Random } from "@coterie/host";
 import { WorldOptionsError } from "../errors.ts";
 import type { Event, Machine } from "../machine.ts";
 import { forbiddenGlobals, type Globals } from "../time/ambient.ts";
+import { withSeededIds } from "../time/seeded-ids.ts";
 import type { Timeline } from "../time/timeline.ts";
 import { inTurns } from "../time/turns.ts";
 import { CombinedSignals } from "./combined-signals.ts";
@@ -8,6 +10,8 @@ import { CombinedSignals } from "./combined-signals.ts";
 export interface LoopParts {
   readonly timeline: Timeline;
   readonly globals?: Globals | undefined;
+  /** The source of the ids that libraries without a host draw. */
+  readonly ids: Random;
   /** Called after a machine's event and all its microtasks. */
   readonly settled: (machine: Machine) => void;
   /** Called if an event of a machine threw, or left a rejection unhandled. */
@@ -28,9 +32,8 @@ export class Loop {
 
   constructor(parts: LoopParts) {
     this.#parts = parts;
-    this.#signals = new CombinedSignals(
-      parts.globals ?? forbiddenGlobals((text) => parts.usedAmbient(this.#touched, text)),
-    );
+    const globals = parts.globals ?? forbiddenGlobals((text) => parts.usedAmbient(this.#touched, text));
+    this.#signals = new CombinedSignals(withSeededIds(globals, parts.ids));
   }
 
   /** Lets the garbage collector free the world. */

@@ -122,6 +122,7 @@ export class World<Node> {
       timeline: this.#timeline,
       taken: options.onEvent,
       globals: options.globals,
+      ids: this.random.fork("ids"),
       threw: (machine, error) => this.#fail(machine, machine ? "threw" : "rejected", error),
       usedAmbient: (machine, text) => this.#warnings.add(text, machine?.id, this.now),
       settled: (machine) => {
