@@ -1,4 +1,3 @@
-import { randomUUID } from "node:crypto";
 import { createDocument, decodeDocument, schema } from "@coterie/crdt";
 import type { Load } from "./drivers/driver.ts";
 
@@ -33,8 +32,7 @@ async function coterie(): Promise<Open> {
     }),
   );
   return (bytes) => {
-    const options = { replica: randomUUID().slice(-12) };
-    const document = bytes ? decodeDocument(shape, bytes, options) : createDocument(shape, options);
+    const document = bytes ? decodeDocument(shape, bytes) : createDocument(shape);
     return {
       add: (key) =>
         document.assignAt([key], {

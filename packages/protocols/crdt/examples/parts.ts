@@ -48,7 +48,7 @@ ann.transact(({ shelves }) => {
   one.archived.disable();
   one.votes.add(2);
   one.stock.increment(10);
-  one.stock.transfer("bob", 4); // bob may sell this many without coordination
+  one.stock.transfer(bob.replica, 4); // bob may sell this many without coordination
   one.due.set("friday");
   one.names.set("Tickets");
   one.best.set(5);

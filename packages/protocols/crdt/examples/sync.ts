@@ -13,8 +13,7 @@ const world = new World({
   network: { loss: 0.33 },
   start(host) {
     const peers = ids.filter((id) => id !== host.id);
-    const replica = `${host.id} ${host.epoch}.${host.random.uint32()}`; // new at each start, even on an empty disk
-    const document = createDocument(notes, { replica, members: peers });
+    const document = createDocument(notes, { members: peers });
     const exchange = createAntiEntropy(host, {
       channel: host.transport.open("notes", bytesCodec, { lane: "bulk" }),
       source: documentSource(document, { forget: true }),

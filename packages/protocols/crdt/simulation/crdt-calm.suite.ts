@@ -14,7 +14,7 @@ interface Node {
 const notes = schema.map({ title: schema.text() });
 
 function open(host: Host, members: () => readonly string[]): Node {
-  const document = createDocument(notes, { replica: `${host.id} ${host.epoch}` });
+  const document = createDocument(notes);
   const exchange = createAntiEntropy(host, {
     channel: host.transport.open("notes", bytesCodec, { lane: "bulk" }),
     source: documentSource(document),

@@ -264,7 +264,7 @@ export const suite: Suite<Replica, Edit> = {
   nodes: [2, 3, 5],
   node(host, nodes) {
     const document = createDocument(shape, {
-      replica: `${host.id}-${host.epoch}`,
+      replica: host.id,
       pendingBytesMax: 1 << 16,
       history: true,
     });

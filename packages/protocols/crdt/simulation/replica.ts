@@ -50,18 +50,18 @@ export interface Replica {
 
 export function startReplica(host: Host, nodes: readonly string[]): Replica {
   const others = nodes.filter((id) => id !== host.id);
-  const replica = `${host.id}-${host.epoch}`;
   const channel = host.transport.open("crdt", jsonCodec<Message>());
-  const document = createText({ replica });
-  const list = createMovableList(integer, { replica });
-  const rich = createRichText({ replica, marks: { link: "none" } });
+  const document = createText({ replica: host.id });
+  const { replica } = document;
+  const list = createMovableList(integer);
+  const rich = createRichText({ marks: { link: "none" } });
   const sequences: readonly Pick<Replicated, "apply" | "takeUpdate" | "updateSince" | "version">[] = [
     document,
     list,
     rich,
   ];
-  const tags = createDeltaSync(set, { incarnation: host.epoch });
-  const count = createDeltaSync(pnCounter, { incarnation: host.epoch });
+  const tags = createDeltaSync(set);
+  const count = createDeltaSync(pnCounter);
   const deltas = [tags, count];
   let shown = "";
   document.onChange(({ steps }) => {

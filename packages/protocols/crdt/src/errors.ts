@@ -49,11 +49,10 @@ export class InvalidUpdateError extends CrdtError {
 }
 
 /**
- * Two writers made different changes under the same replica id.
+ * Two writers made different changes under the same replica id. Updates that depend on the second writer are rejected.
  * - May have happened: no
- * - What to do: On the second writer, load another replica's state under a new replica id, then reapply the writer's
- *   changes. Always use a new replica id
- *   after restoring a backup.
+ * - What to do: On the second writer, load another replica's state without the option `unsafeReplicaId`, then reapply the
+ *   writer's changes.
  */
 export class ReplicaReusedError extends CrdtError {
   readonly code = "CRDT_REPLICA_REUSED";
@@ -64,8 +63,7 @@ export class ReplicaReusedError extends CrdtError {
   constructor(replica: string, sequence: number, options?: ErrorOptions) {
     super(
       `Replica id ${JSON.stringify(replica)} was used by two writers: operation ${sequence} differs. ` +
-        "Updates that depend on the second writer's operations are rejected. Let that writer load another replica's bytes with a new " +
-        "id and repeat its own changes there. After restoring a backup, always use a new id before the first change.",
+        "Let the second writer load another replica's bytes without the option unsafeReplicaId, and repeat its changes.",
       options,
     );
     this.name = "ReplicaReusedError";
@@ -105,7 +103,7 @@ export class PendingFullError extends CrdtError {
 /**
  * Two replicas cannot be synchronized with updates, because one of them needs history that the other has discarded.
  * - May have happened: no
- * - What to do: Encode the whole document with `encode()`, then open it under a new replica id on the replica that fell behind.
+ * - What to do: Encode the whole document with `encode()`, then open it without `unsafeReplicaId` on the replica that fell behind.
  */
 export class HistoryForgottenError extends CrdtError {
   readonly code = "CRDT_HISTORY_FORGOTTEN";
@@ -113,7 +111,7 @@ export class HistoryForgottenError extends CrdtError {
   constructor(what: string, options?: ErrorOptions) {
     super(
       `${what} Updates cannot synchronise the two replicas. ` +
-        "Send the whole document, from encode(), and let the replica that fell behind open it with a new id.",
+        "Send the whole document, from encode(), and let the replica that fell behind open it without the option unsafeReplicaId.",
       options,
     );
     this.name = "HistoryForgottenError";

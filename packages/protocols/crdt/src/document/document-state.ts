@@ -1,6 +1,7 @@
 import { LimitExceededError } from "../errors.ts";
 import { Pending } from "../sequence/exchange/pending.ts";
 import type { Compression } from "../sequence/formats/body.ts";
+import { withId } from "../sequence/options.ts";
 import type { Replicas } from "../sequence/replicas.ts";
 import { Contents } from "./contents/contents.ts";
 import { Writing } from "./contents/writing.ts";
@@ -43,8 +44,9 @@ export class DocumentState implements Replica {
   taken = 0;
 
   /** Creates an empty document. `skipsUnknown` allows loading bytes with parts that the schema lacks. */
-  constructor(schema: Schema, options: OpenOptions, skipsUnknown = false) {
-    checkOptions(options);
+  constructor(schema: Schema, given: OpenOptions, skipsUnknown = false) {
+    checkOptions(given);
+    const options = withId(given);
     const { replica, members, history, nowMs = noClock, pendingBytesMax = PENDING_BYTES_MAX } = options;
     const { historyBytesMax = history ? LONG_HISTORY_BYTES_MAX : HISTORY_BYTES_MAX } = options;
     this.replica = replica;

@@ -12,6 +12,7 @@ import type { DocumentVersion } from "./version.ts";
 
 /** A document with schema `S`, which is replicated as a whole. */
 export interface Document<in out S extends Schema> {
+  /** The id of this writer. */
   readonly replica: string;
   /** The content, for reading and writing. Each change outside of `transact` is a transaction of its own. */
   readonly root: ViewOf<S>;
@@ -101,7 +102,7 @@ export interface Document<in out S extends Schema> {
 /** Creates an empty document. Throws InvalidArgumentError for an invalid schema or option. */
 export function createDocument<const S extends Schema>(
   schema: S,
-  options: AllowUndefined<DocumentOptions>,
+  options: AllowUndefined<DocumentOptions> = {},
 ): Document<S> {
   checkDocumentSchema(schema);
   return new DocumentReplica(schema, options as DocumentOptions) as unknown as Document<S>;
@@ -114,7 +115,7 @@ export function createDocument<const S extends Schema>(
 export function decodeDocument<const S extends Schema>(
   schema: S,
   bytes: Uint8Array,
-  options: AllowUndefined<DocumentOptions & { readonly compression?: Compression }>,
+  options: AllowUndefined<DocumentOptions & { readonly compression?: Compression }> = {},
 ): Document<S> {
   checkDocumentSchema(schema);
   checkOptions(options as DocumentOptions);

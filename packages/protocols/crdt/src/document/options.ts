@@ -7,8 +7,8 @@ import { checkDocumentReplica } from "./version.ts";
 
 export interface DocumentOptions extends SequenceOptions {
   /**
-   * The ids of all replicas that must have seen history before `forget` discards it, including this one. Without members,
-   * `forget` does nothing.
+   * The ids of all replicas that must have seen history before `forget` discards it. This replica always counts. To
+   * list it, give it an `unsafeReplicaId`: a label in `replica` is refused. Without members, `forget` does nothing.
    */
   readonly members?: readonly string[];
   /**
@@ -42,8 +42,8 @@ const OPTIONS = [...SEQUENCE_OPTIONS, "members", "nowMs", "historyBytesMax", "pa
 
 export function checkOptions(options: DocumentOptions): void {
   checkNames(options, OPTIONS);
-  const { replica, members, nowMs, history, historyBytesMax = 1, partsMax = 1 } = options;
-  checkDocumentReplica(replica);
+  const { replica, unsafeReplicaId, members, nowMs, history, historyBytesMax = 1, partsMax = 1 } = options;
+  for (const given of [replica, unsafeReplicaId]) if (given !== undefined) checkDocumentReplica(given);
   limitsOf(options);
   checkBoolean("history", history);
   checkCount("historyBytesMax", historyBytesMax);
@@ -55,4 +55,7 @@ export function checkOptions(options: DocumentOptions): void {
   if (!Array.isArray(members))
     throw new InvalidArgumentError(`members must be an array of replica ids, not ${describe(members)}.`);
   for (const member of members) checkDocumentReplica(member);
+  // A label would match no member, so history would never be discarded.
+  if (replica !== undefined && unsafeReplicaId === undefined)
+    throw new InvalidArgumentError("With members, use the option unsafeReplicaId instead of replica.");
 }

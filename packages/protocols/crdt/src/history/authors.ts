@@ -8,6 +8,7 @@ import { type Epoch, epochAfter } from "../document/epoch.ts";
 import type { Run } from "../document/history/history.ts";
 import { checkNotErased, type PastPart, readingAt } from "../document/history/time-travel.ts";
 import { BASE, checkDocumentVersion, type DocumentVersion } from "../document/version.ts";
+import { labelOf } from "../drawn-ids.ts";
 import type { Engine } from "../sequence/engine.ts";
 import { eachElement, pastOf } from "../sequence/history/time-travel.ts";
 import type { Version } from "../sequence/version.ts";
@@ -30,7 +31,7 @@ export type UserOf = (replica: string, operation: number) => string | undefined;
 export interface AuthorsOptions<C extends Content = Content> {
   /** Default: the current version. */
   readonly version?: VersionOf<C> | undefined;
-  /** Default: the replica id, or undefined for text from before history was discarded. */
+  /** Default: `labelOf(replica)`, or undefined for text from before history was discarded. */
   readonly userOf?: UserOf | undefined;
 }
 
@@ -42,7 +43,7 @@ export interface Credit {
   readonly user: string;
 }
 
-const byReplica: UserOf = (replica) => (replica.startsWith(`${BASE} `) ? undefined : replica);
+const byReplica: UserOf = (replica) => (replica.startsWith(`${BASE} `) ? undefined : labelOf(replica));
 
 /**
  * Who inserted each piece of each non-empty text and rich text. O(history). Throws HistoryNotKeptError and UnknownVersionError

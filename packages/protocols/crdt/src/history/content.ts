@@ -45,7 +45,7 @@ export function operationCount(content: Content, replica: string): number {
 export function decodeLike<C extends Content>(
   model: C,
   bytes: Uint8Array,
-  options: AllowUndefined<SequenceOptions>,
+  options: AllowUndefined<SequenceOptions> = {},
 ): C {
   const schema = stateOf(model)?.contents.root;
   const decoded = schema
@@ -55,7 +55,7 @@ export function decodeLike<C extends Content>(
 }
 
 /** Creates an empty text if `model` is a text, and otherwise an empty document with the model's schema. */
-export function emptyLike<C extends Content>(model: C, options: AllowUndefined<SequenceOptions>): C {
+export function emptyLike<C extends Content>(model: C, options: AllowUndefined<SequenceOptions> = {}): C {
   const schema = stateOf(model)?.contents.root;
   return (schema
     ? new DocumentReplica(schema, options as SequenceOptions)

@@ -11,7 +11,7 @@ import { type Content, decodeLike, engineOf, stateOf } from "./content.ts";
  */
 export function encodeWithoutHistory(content: Content): Uint8Array {
   if (stateOf(content) === undefined) return content.encode();
-  return decodeLike(content, content.encode(), { replica: content.replica }).encode();
+  return decodeLike(content, content.encode(), { unsafeReplicaId: content.replica }).encode();
 }
 
 /**

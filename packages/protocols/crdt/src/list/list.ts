@@ -44,7 +44,7 @@ export interface FindsIds {
 }
 
 /** Creates an empty list for the codec's values. */
-export function createList<T>(codec: Codec<T>, options: AllowUndefined<ListOptions>): List<T> {
+export function createList<T>(codec: Codec<T>, options: AllowUndefined<ListOptions> = {}): List<T> {
   const settled = sequenceOptions(options as ListOptions);
   const values = new Values(codec);
   return new EngineList(Engine.create(values, settled), values, codec, options.history);
@@ -54,7 +54,7 @@ export function createList<T>(codec: Codec<T>, options: AllowUndefined<ListOptio
 export function decodeList<T>(
   codec: Codec<T>,
   bytes: Uint8Array,
-  options: AllowUndefined<ListOptions & { readonly compression?: Compression }>,
+  options: AllowUndefined<ListOptions & { readonly compression?: Compression }> = {},
 ): List<T> {
   const settled = sequenceOptions(options as ListOptions);
   const values = new Values(codec);

@@ -66,7 +66,10 @@ export interface MovableList<T> extends Replicated, Editable<readonly T[]>, Iter
 }
 
 /** Creates an empty movable list for the codec's values. */
-export function createMovableList<T>(codec: Codec<T>, options: AllowUndefined<PartOptions>): MovableList<T> {
+export function createMovableList<T>(
+  codec: Codec<T>,
+  options: AllowUndefined<PartOptions> = {},
+): MovableList<T> {
   const settled = sequenceOptions(options as PartOptions, "records");
   const slots = new Slots(codec);
   return new EngineMovableList(
@@ -81,7 +84,7 @@ export function createMovableList<T>(codec: Codec<T>, options: AllowUndefined<Pa
 export function decodeMovableList<T>(
   codec: Codec<T>,
   bytes: Uint8Array,
-  options: AllowUndefined<PartOptions & { readonly compression?: Compression }>,
+  options: AllowUndefined<PartOptions & { readonly compression?: Compression }> = {},
 ): MovableList<T> {
   const settled = sequenceOptions(options as PartOptions, "records");
   const slots = new Slots(codec);

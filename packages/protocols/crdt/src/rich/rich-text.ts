@@ -93,7 +93,7 @@ export interface RichText extends Omit<Text, "onChange" | "encode"> {
 }
 
 /** Creates an empty rich text. */
-export function createRichText(options: AllowUndefined<RichTextOptions>): RichText {
+export function createRichText(options: AllowUndefined<RichTextOptions> = {}): RichText {
   const settled = sequenceOptions(options as RichTextOptions, "marks");
   const units = new RichUnits();
   return new EngineRichText(Engine.create(units, settled), units, settled);
@@ -102,7 +102,7 @@ export function createRichText(options: AllowUndefined<RichTextOptions>): RichTe
 /** Decodes a rich text from the bytes of `encode`. Throws CorruptBytesError, InvalidUpdateError or LimitExceededError. */
 export function decodeRichText(
   bytes: Uint8Array,
-  options: AllowUndefined<RichTextOptions & { readonly compression?: Compression }>,
+  options: AllowUndefined<RichTextOptions & { readonly compression?: Compression }> = {},
 ): RichText {
   const settled = sequenceOptions(options as RichTextOptions, "marks");
   const units = new RichUnits();

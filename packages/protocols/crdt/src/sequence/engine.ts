@@ -12,7 +12,7 @@ import { DocumentReader } from "./formats/document-reader.ts";
 import { UpdateWriter } from "./formats/update.ts";
 import { SEQ_MAX } from "./log.ts";
 import type { SequenceLimits } from "./options.ts";
-import { AMBIGUOUS, checkReplicaId, findReplica, type MissingCause, Replicas } from "./replicas.ts";
+import { AMBIGUOUS, findReplica, type MissingCause, Replicas } from "./replicas.ts";
 import { Sequence } from "./sequence.ts";
 import type { Tally, Version } from "./version.ts";
 
@@ -65,12 +65,10 @@ export class Engine {
   }
 
   static create(content: Content, options: EngineOptions): Engine {
-    checkReplicaId(options.replica);
     return new Engine(new Sequence(new Replicas(options.replicasMax)), content, options);
   }
 
   static decode(bytes: Uint8Array, content: Content, options: EngineOptions): Engine {
-    checkReplicaId(options.replica);
     const { body, history } = bodyOf(bytes, content.tag, options.compression);
     const sequence = new Sequence(new Replicas(options.replicasMax));
     new DocumentReader(body, sequence, content, options.elementsMax, history).read();

@@ -1,4 +1,7 @@
 import { checkBoolean, checkCount, checkOptions } from "../arguments.ts";
+import { drawId } from "../drawn-ids.ts";
+import { InvalidArgumentError } from "../errors.ts";
+import { checkReplicaId } from "./replicas.ts";
 
 /** Limits of a sequence, checked before anything is changed. */
 export interface SequenceLimits {
@@ -24,10 +27,15 @@ export interface SequenceLimits {
 /** The options that all texts and lists have. */
 export interface SequenceOptions extends Partial<SequenceLimits> {
   /**
-   * The writer's id. It must be unique among all writers, and must be replaced after restoring from a backup. Concurrent
-   * insertions at the same position are ordered by these ids.
+   * A label for the writer, such as a user's name. It need not be unique: each instance adds a random part, and has the whole id
+   * in its property `replica`. Concurrent insertions at the same position are ordered by these ids. Default: no label.
    */
-  readonly replica: string;
+  readonly replica?: string;
+  /**
+   * The writer's exact id, in place of a drawn one. If two writers use it, or one that has lost changes in a crash or a restore,
+   * the replicas differ permanently.
+   */
+  readonly unsafeReplicaId?: string;
   /** Keep removed content, for `at` and `diff`. By default, removed content is erased from memory and is not encoded. */
   readonly history?: boolean;
 }
@@ -44,6 +52,7 @@ const DEFAULT_LIMITS: SequenceLimits = {
 /** The names of these options. They are the same for creating and for decoding. */
 export const SEQUENCE_OPTIONS: readonly string[] = [
   "replica",
+  "unsafeReplicaId",
   "history",
   "elementsMax",
   "replicasMax",
@@ -65,12 +74,24 @@ export function limitsOf<Options extends Partial<SequenceLimits>>(
   return limits;
 }
 
+/** Returns the options with the writer's id as both `replica` and `unsafeReplicaId`, so that they can be passed on to parts. */
+export function withId<Options extends SequenceOptions>(
+  options: Options,
+): Options & { readonly replica: string } {
+  const { replica: label, unsafeReplicaId: exact } = options;
+  for (const given of [label, exact]) if (given !== undefined) checkReplicaId(given);
+  if (exact !== undefined && (label ?? exact) !== exact)
+    throw new InvalidArgumentError("Use the option unsafeReplicaId or replica, not both.");
+  const id = exact ?? drawId(label);
+  return { ...options, replica: id, unsafeReplicaId: id };
+}
+
 /** Returns all options of a text or list, with defaults. `more` lists the type's own options. Throws for unknown options. */
 export function sequenceOptions<Options extends SequenceOptions>(
   options: Options,
   ...more: readonly string[]
-): Options & SequenceLimits {
+): Options & SequenceLimits & { readonly replica: string } {
   checkOptions(options, [...SEQUENCE_OPTIONS, ...more]);
   checkBoolean("history", options.history);
-  return limitsOf(options);
+  return limitsOf(withId(options));
 }

@@ -13,6 +13,7 @@ import type { Tally, Version } from "./version.ts";
  * the order and of duplicates.
  */
 export interface Replicated {
+  /** The id of this writer. */
   readonly replica: string;
   /**
    * Returns the local operations since the last call, to send to all other replicas, together with remote operations received

@@ -1,5 +1,8 @@
 import { type BoundedCounter, boundedCounter, checkRights } from "../../counters/bounded-counter.ts";
+import { isDrawn, labelOf } from "../../drawn-ids.ts";
+import { InvalidArgumentError } from "../../errors.ts";
 import type { Causal } from "../../kernel/dot-store.ts";
+import { checkReplicaId } from "../../sequence/replicas.ts";
 import type { Cell, Leaf } from "./leaf.ts";
 import { beginGeneration, changed, changeGeneration, type Generations, resettable } from "./resettable.ts";
 
@@ -10,6 +13,7 @@ export interface BoundedCounterView {
   increment(by?: number): void;
   /** Throws InvalidArgumentError if this replica has too few rights. */
   decrement(by?: number): void;
+  /** `to` is the property `replica` of the recipient's document, not its label. */
   transfer(to: string, amount: number): void;
 }
 
@@ -62,10 +66,18 @@ export const boundedCounterLeaf: Leaf<BoundedCounterView, number> = {
       },
       increment: (by) => increment(by),
       decrement: (by = 1) => decrement(by),
-      transfer: (to, amount) =>
+      transfer(to, amount) {
+        checkReplicaId(to);
+        // Several replicas may share a label, so none of them could spend its rights.
+        if (labelOf(replica) !== replica && !isDrawn(to))
+          throw new InvalidArgumentError(
+            "Rights belong to a replica's id, not to its label. Transfer them to the property replica of the recipient's " +
+              "document. To transfer them to an unsafeReplicaId, open this document without the option replica.",
+          );
         cell.change((state) =>
           give(state, replica, amount, (stock, part) => boundedCounter.transfer(stock, replica, to, part)),
-        ),
+        );
+      },
     };
   },
 };
