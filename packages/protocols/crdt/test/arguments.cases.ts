@@ -129,7 +129,7 @@ test("errors for invalid options contain their names", (t) => {
 test("invalid versions are rejected", (t) => {
   const text = createText({ replica: "a", history: true });
   const document = createDocument(schema.map({ text: schema.text() }), {
-    replica: "a",
+    unsafeReplicaId: "a",
     history: true,
     members: ["a"],
   });
@@ -307,8 +307,7 @@ test("errors for missing, misspelt or mistyped options contain their names", (t)
     (options) => createDocument(shape, anything(options)),
   ];
   for (const make of makers) {
-    for (const none of [undefined, null, "ann"])
-      t.throws(() => make(none), refused(/^The options must be an object/));
+    for (const none of [null, "ann"]) t.throws(() => make(none), refused(/^The options must be an object/));
     t.throws(() => make({ replica: "a", histroy: true }), refused(/^Unknown option "histroy"\. .*history/));
     t.throws(() => make({ replica: "a", history: "5" }), refused(/^history must be true or false, not "5"/));
     t.throws(() => make({ replica: 1n }), refused(/replica id.* got 1n/));
@@ -318,7 +317,7 @@ test("errors for missing, misspelt or mistyped options contain their names", (t)
     (options) => decodeDocument(shape, createDocument(shape, { replica: "a" }).encode(), anything(options)),
   ];
   for (const decodeWith of decoders) {
-    t.throws(() => decodeWith(), refused(/^The options must be an object/));
+    t.throws(() => decodeWith(null), refused(/^The options must be an object/));
     t.throws(() => decodeWith({ replica: "a", inflate: 1 }), refused(/Unknown option "inflate"/));
     const compression = { compress: (bytes: Uint8Array) => bytes, decompress: (bytes: Uint8Array) => bytes };
     t.notThrows(() => decodeWith({ replica: "a", history: true, elementsMax: 5, compression }));
@@ -427,7 +426,7 @@ test("invalid arguments of sets, maps and synchronisation are reported", (t) => 
   const channel = { send: () => true, receive: () => {} };
   const takers: ((options?: unknown) => unknown)[] = [
     (options) => createAwareness(json, anything(options)),
-    (options) => createDeltaSync(gCounter, anything(options)),
+    (options) => createDeltaSync(gCounter, anything(options ?? null)),
     (options) => createAntiEntropy(host, anything(options)),
     (options) => createLongMessages(host, channel, anything(options ?? null)),
   ];

@@ -19,7 +19,7 @@ import {
   orSet,
   schema,
   text,
-} from "../src/index.ts";
+} from "./support/crdt-exact-ids.ts";
 import { resealed } from "./support/mutations.ts";
 import { backAndForth } from "./support/undo-rounds.ts";
 

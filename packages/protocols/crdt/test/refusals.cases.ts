@@ -14,7 +14,7 @@ import {
   encode,
   json,
   schema,
-} from "../src/index.ts";
+} from "./support/crdt-exact-ids.ts";
 import { resealed } from "./support/mutations.ts";
 
 const { map, record, listOf } = schema;

@@ -4,6 +4,8 @@ import "./known-faults.cases.ts";
 import "./sync/long-messages.cases.ts";
 import "./kernel/since.cases.ts";
 import "./sync/sync.cases.ts";
+import "./sync/restarts.cases.ts";
+import "./drawn-ids.cases.ts";
 import "./sync/anti-entropy-messages.cases.ts";
 import "./undo/undo-options.cases.ts";
 import "./document/forgetting/epochs.cases.ts";

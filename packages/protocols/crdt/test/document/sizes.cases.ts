@@ -2,7 +2,7 @@
 import { depth } from "@coterie/test-support";
 import test from "ava";
 import * as fc from "fast-check";
-import { createDocument, decodeDocument, schema } from "../../src/index.ts";
+import { createDocument, decodeDocument, schema } from "../support/crdt-exact-ids.ts";
 
 const { map, record, removeWinsRecord, text, counter, orSet, removeWinsSet, twoPhaseSet } = schema;
 

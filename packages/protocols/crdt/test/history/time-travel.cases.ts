@@ -15,7 +15,7 @@ import {
   schema,
   text,
   type ValueOf,
-} from "../../src/index.ts";
+} from "../support/crdt-exact-ids.ts";
 import { DocumentWorld, documentSteps, nested } from "../support/document-world.ts";
 import {
   documents,

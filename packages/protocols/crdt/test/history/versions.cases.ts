@@ -199,7 +199,7 @@ test("compare: the error for a wrong argument names the call that converts it", 
     refusal,
   );
   t.throws(() => compare(version as never, versionVector()), { message: /versionVector\(counts\)/ });
-  t.is(compare(versionVector(version), versionVector({ ann: 2 })), "equal");
+  t.is(compare(versionVector(version), versionVector({ [note.replica]: 2 })), "equal");
   t.throws(() => compare(versionOf(tags, tags.bottom()), versionOf(gCounter, gCounter.bottom())), {
     message: refusal.message,
   });

@@ -76,7 +76,7 @@ function network<Store>(type: CausalType<Store>, state: Causal<Store>) {
 
 function deltaIn<Store>(type: CausalType<Store>, message: Uint8Array | undefined): Causal<Store> {
   const reader = Reader.sealed(message!);
-  for (const read of ["byte", "byte", "uint", "uint", "uint"] as const) reader[read]();
+  for (const read of ["byte", "byte", "uint", "uint", "uint", "uint"] as const) reader[read]();
   return decode(type, reader.block());
 }
 

@@ -209,7 +209,7 @@ for (const count of [300, 16_500])
     ann.transact(({ sets }) => {
       for (let row = 0; row < count; row++) for (const key of "ab") sets.at(key).add(`${row}`);
     });
-    t.is(ann.version().seen.get("ann") === 1, count === 300);
+    t.is(ann.version().seen.get(ann.replica) === 1, count === 300);
     sync();
     t.is(bob.root.sets.at("a").size, count);
     ann.root.sets.delete("a");

@@ -223,9 +223,9 @@ test("undo and redo work for moves, values, insertions and removals", async (t) 
       const states: number[][] = [[]];
       for (const step of steps) {
         if (step.do === "sync") continue;
-        const before = list.version().get("a");
+        const before = list.version().get(list.replica);
         list.transact(() => run(list, step));
-        if (list.version().get("a") !== before) states.push(list.toArray());
+        if (list.version().get(list.replica) !== before) states.push(list.toArray());
       }
       backAndForth(t, undo, states, () => list.toArray());
     }),

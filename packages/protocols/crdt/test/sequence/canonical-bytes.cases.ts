@@ -16,7 +16,7 @@ import {
   json,
   type Replicated,
   schema,
-} from "../../src/index.ts";
+} from "../support/crdt-exact-ids.ts";
 
 // Sessions long enough for the spans of a sequence to fill several leaves, which each replica has split
 // differently.

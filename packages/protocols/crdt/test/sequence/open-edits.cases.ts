@@ -11,7 +11,7 @@ import {
   type TextEvent,
   type Undo,
   type Version,
-} from "../../src/index.ts";
+} from "../support/crdt-exact-ids.ts";
 import { FugueModel, type FugueOperation } from "../support/models/fugue.ts";
 
 /**

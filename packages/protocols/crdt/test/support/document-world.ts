@@ -1,7 +1,7 @@
 import { equal } from "node:assert/strict";
 import { swarm } from "@coterie/test-support/situations";
 import * as fc from "fast-check";
-import { createDocument, type Document, schema } from "../../src/index.ts";
+import { createDocument, type Document, schema } from "./crdt-exact-ids.ts";
 import { ThingsModel } from "./models/things.ts";
 
 const { map, record, text, richText, list, movableList, orSet, enableWinsFlag } = schema;

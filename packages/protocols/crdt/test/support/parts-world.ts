@@ -1,5 +1,5 @@
 import * as fc from "fast-check";
-import { createDocument, type Document, schema } from "../../src/index.ts";
+import { createDocument, type Document, schema } from "./crdt-exact-ids.ts";
 
 const { map, richText, movableList } = schema;
 

@@ -1,6 +1,6 @@
 import { swarm } from "@coterie/test-support/situations";
 import * as fc from "fast-check";
-import { createText, type Text } from "../../src/index.ts";
+import { createText, type Text } from "./crdt-exact-ids.ts";
 import { FugueModel, type FugueOperation } from "./models/fugue.ts";
 
 export type Step =

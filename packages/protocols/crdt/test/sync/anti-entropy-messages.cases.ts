@@ -34,7 +34,7 @@ function exchanging(overrides = {}, options = {}) {
 
 test("a reused replica id gets one warning, and other rejected updates get none", (t) => {
   const [first, second] = ["Hello", "Good morning"].map((title) => {
-    const document = createDocument(schema.map({ title: schema.text() }), { replica: "a 1" });
+    const document = createDocument(schema.map({ title: schema.text() }), { unsafeReplicaId: "a 1" });
     document.root.title.insert(0, title);
     return document;
   });

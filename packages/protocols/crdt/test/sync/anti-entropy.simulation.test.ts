@@ -10,7 +10,7 @@ import {
   documentSource,
   type SyncSource,
   sequenceSource,
-} from "../../src/index.ts";
+} from "../support/crdt-exact-ids.ts";
 import { type Nested, nested } from "../support/document-world.ts";
 
 interface Node {

@@ -31,7 +31,7 @@ class Network {
   #flying: { from: string; to: string; bytes: Uint8Array }[] = [];
 
   constructor(deltasMax: number) {
-    this.nodes = new Map(names.map((name) => [name, createDeltaSync(set, { incarnation: 1, deltasMax })]));
+    this.nodes = new Map(names.map((name) => [name, createDeltaSync(set, { deltasMax })]));
   }
 
   offer(from: string): void {
@@ -77,7 +77,7 @@ test("replicas converge by deltas over a faulty network, and after restarts with
         if (what === "add") node.change((state) => set.add(state, `${who} ${incarnation}`, element));
         else if (what === "restart") {
           incarnations.set(who, incarnation + 1);
-          const options = { incarnation: incarnation + 1, deltasMax };
+          const options = { deltasMax };
           network.nodes.set(who, createDeltaSync(set, options, n % 2 === 0 ? node.state : undefined));
         } else if (what === "remove") node.change((state) => set.remove(state, element));
         else if (what === "offer") network.offer(who);
@@ -98,7 +98,7 @@ test("replicas converge by deltas over a faulty network, and after restarts with
 });
 
 test("after an acknowledgement, only new deltas are sent", (t) => {
-  const [a, b] = [createDeltaSync(set, { incarnation: 1 }), createDeltaSync(set, { incarnation: 1 })];
+  const [a, b] = [createDeltaSync(set), createDeltaSync(set)];
   for (let i = 0; i < 1000; i++) a.change((state) => set.add(state, "a", `element ${i}`));
   const whole = a.messageFor("b")!;
   a.receive("b", b.receive("a", whole)!);
@@ -109,34 +109,34 @@ test("after an acknowledgement, only new deltas are sent", (t) => {
 });
 
 test("acknowledgements for an earlier incarnation are ignored", (t) => {
-  const before = createDeltaSync(pnCounter, { incarnation: 1 });
+  const before = createDeltaSync(pnCounter);
   before.change((state) => pnCounter.increment(state, "a"));
-  const peer = createDeltaSync(pnCounter, { incarnation: 1 });
+  const peer = createDeltaSync(pnCounter);
   const late = peer.receive("a", before.messageFor("b")!)!;
-  const after = createDeltaSync(pnCounter, { incarnation: 2 }, before.state);
+  const after = createDeltaSync(pnCounter, {}, before.state);
   after.receive("b", late);
   t.not(after.messageFor("b"), undefined, "the state is sent again");
 });
 
 test("a peer that restarts without its state receives all of it, including its own part", (t) => {
-  const a = createDeltaSync(pnCounter, { incarnation: 1 });
-  const b = createDeltaSync(pnCounter, { incarnation: 1 });
+  const a = createDeltaSync(pnCounter);
+  const b = createDeltaSync(pnCounter);
   b.change((state) => pnCounter.increment(state, "b", 3));
   b.receive("a", a.receive("b", b.messageFor("a")!)!);
   a.receive("b", b.receive("a", a.messageFor("b")!)!);
   t.is(a.messageFor("b"), undefined);
-  const again = createDeltaSync(pnCounter, { incarnation: 2 });
+  const again = createDeltaSync(pnCounter);
   again.receive("a", a.receive("b", again.messageFor("a")!)!);
   again.receive("a", a.messageFor("b")!);
   t.is(pnCounter.value(again.state), 3);
 });
 
 test("a restarted replica that only receives reports its restart, and gets the whole state", (t) => {
-  const [a, b] = [1, 1].map((incarnation) => createDeltaSync(pnCounter, { incarnation }));
+  const [a, b] = [0, 1].map(() => createDeltaSync(pnCounter));
   a!.change((state) => pnCounter.increment(state, "a"));
   a!.receive("b", b!.receive("a", a!.messageFor("b")!)!);
   a!.change((state) => pnCounter.increment(state, "a", 2));
-  const again = createDeltaSync(pnCounter, { incarnation: 2 });
+  const again = createDeltaSync(pnCounter);
   const acknowledgement = again.receive("a", a!.messageFor("b")!);
   t.is(pnCounter.value(again.state), 0, "it lacks the state that the delta builds on");
   a!.receive("b", acknowledgement!);
@@ -146,20 +146,11 @@ test("a restarted replica that only receives reports its restart, and gets the w
   t.is(a!.messageFor("b"), undefined, "a repeated report has no effect");
 });
 
-test("a replica whose incarnation has fallen still merges deltas", (t) => {
-  const [a, b] = [1, 5].map((incarnation) => createDeltaSync(pnCounter, { incarnation }));
-  a!.receive("b", b!.receive("a", a!.messageFor("b")!)!);
-  a!.change((state) => pnCounter.increment(state, "a", 2));
-  const again = createDeltaSync(pnCounter, { incarnation: 4 }, b!.state);
-  t.is(again.receive("a", a!.messageFor("b")!), undefined);
-  t.is(pnCounter.value(again.state), 2);
-});
-
 test("invalid messages are rejected and change nothing", (t) => {
-  const a = createDeltaSync(pnCounter, { incarnation: 1, peersMax: 1 });
+  const a = createDeltaSync(pnCounter, { peersMax: 1 });
   a.change((state) => pnCounter.increment(state, "a"));
   const message = a.messageFor("b")!;
-  const b = createDeltaSync(pnCounter, { incarnation: 1 });
+  const b = createDeltaSync(pnCounter);
   for (let bit = 0; bit < 8 * message.length; bit++) {
     const flipped = message.slice();
     flipped[bit >> 3]! ^= 1 << (bit & 7);
@@ -281,8 +272,8 @@ test("duplicate and older messages have no effect", (t) => {
 });
 
 test("the configured number of deltas is kept; a peer that lacks more gets the state", (t) => {
-  const ann = createDeltaSync(gCounter, { incarnation: 1, deltasMax: 3 });
-  const bob = createDeltaSync(gCounter, { incarnation: 1 });
+  const ann = createDeltaSync(gCounter, { deltasMax: 3 });
+  const bob = createDeltaSync(gCounter);
   const count = (): void => ann.change((state) => gCounter.increment(state, "ann", 1));
   const kindOf = (message: Uint8Array): number => message[1]!;
   count();
@@ -305,11 +296,11 @@ test("the configured number of deltas is kept; a peer that lacks more gets the s
 });
 
 test("acknowledgements for an earlier incarnation have no effect", (t) => {
-  const bob = createDeltaSync(gCounter, { incarnation: 1 });
-  const first = createDeltaSync(gCounter, { incarnation: 1 });
+  const bob = createDeltaSync(gCounter);
+  const first = createDeltaSync(gCounter);
   first.change((state) => gCounter.increment(state, "ann", 1));
   const late = bob.receive("ann", first.messageFor("bob")!)!;
-  const second = createDeltaSync(gCounter, { incarnation: 2 });
+  const second = createDeltaSync(gCounter);
   second.change((state) => gCounter.increment(state, "ann 2", 1));
   second.receive("bob", late);
   bob.receive("ann", second.messageFor("bob")!);
@@ -317,8 +308,8 @@ test("acknowledgements for an earlier incarnation have no effect", (t) => {
 });
 
 test("a kept delta does not change when its creator modifies the original", (t) => {
-  const ann = createDeltaSync(gCounter, { incarnation: 1 });
-  const bob = createDeltaSync(gCounter, { incarnation: 1 });
+  const ann = createDeltaSync(gCounter);
+  const bob = createDeltaSync(gCounter);
   const lent: ReturnType<typeof gCounter.bottom>[] = [];
   const count = (): void =>
     ann.change((state) => {
@@ -397,8 +388,8 @@ test("decoded objects keep no reference to the buffer", (t) => {
 
 test("lattices and delta synchronisation keep no reference to a message", (t) => {
   const tags = orSet(text);
-  const ann = createDeltaSync(tags, { incarnation: 1 });
-  const bob = createDeltaSync(tags, { incarnation: 1 });
+  const ann = createDeltaSync(tags);
+  const bob = createDeltaSync(tags);
   ann.change((state) => tags.add(state, "ann", long));
   const acknowledgement = lend(ann.messageFor("bob")!, (message) => bob.receive("ann", message));
   t.true(tags.has(bob.state, long));
@@ -407,7 +398,7 @@ test("lattices and delta synchronisation keep no reference to a message", (t) =>
 });
 
 test("deltas are dropped as soon as no known peer lacks them", (t) => {
-  const [ann, bob, eve] = ["ann", "bob", "eve"].map(() => createDeltaSync(gCounter, { incarnation: 1 }));
+  const [ann, bob, eve] = ["ann", "bob", "eve"].map(() => createDeltaSync(gCounter));
   const count = (): void => ann!.change((state) => gCounter.increment(state, "ann", 1));
   const send = (to: string, peer: typeof bob): unknown =>
     ann!.receive(to, peer!.receive("ann", ann!.messageFor(to)!)!);
@@ -441,11 +432,11 @@ test("a replica that restarts under its old id is seen again, whether or not its
 });
 
 test("late messages of a peer's earlier incarnation do not count for the restarted one", (t) => {
-  const [ann, old] = [0, 1].map(() => createDeltaSync(gCounter, { incarnation: 1 }));
+  const [ann, old] = [0, 1].map(() => createDeltaSync(gCounter));
   for (let i = 0; i < 2; i++) ann.change((state) => gCounter.increment(state, "ann"));
   old.change((state) => gCounter.increment(state, "bob", 10));
   const [state, acknowledgement] = [old.messageFor("ann"), old.receive("ann", ann.messageFor("bob"))];
-  const bob = createDeltaSync(gCounter, { incarnation: 2 });
+  const bob = createDeltaSync(gCounter);
   const send = () => ann.receive("bob", bob.receive("ann", ann.messageFor("bob")));
   ann.receive("bob", bob.messageFor("ann"));
   ann.receive("bob", acknowledgement);

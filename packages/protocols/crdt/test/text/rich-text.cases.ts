@@ -7,7 +7,7 @@ import {
   type Expand,
   type FormattedText,
   type RichText,
-} from "../../src/index.ts";
+} from "../support/crdt-exact-ids.ts";
 import { RichTextModel } from "../support/models/rich-text.ts";
 import { backAndForth } from "../support/undo-rounds.ts";
 

@@ -1,6 +1,13 @@
 import test from "ava";
 import * as fc from "fast-check";
-import { createText, decodeText, decodeVersion, encodeVersion, type Text, Writer } from "../../src/index.ts";
+import {
+  createText,
+  decodeText,
+  decodeVersion,
+  encodeVersion,
+  type Text,
+  Writer,
+} from "../support/crdt-exact-ids.ts";
 import { steps, TextWorld } from "../support/text-world.ts";
 
 /** Types a session on one replica, with an update for each edit. */

@@ -1,6 +1,7 @@
 import { depth } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import * as fc from "fast-check";
+import { TextFactory } from "../../src/text/text.ts";
 import {
   createDocument,
   createList,
@@ -11,8 +12,7 @@ import {
   decodeText,
   json,
   schema,
-} from "../../src/index.ts";
-import { TextFactory } from "../../src/text/text.ts";
+} from "../support/crdt-exact-ids.ts";
 import { steps, TextWorld } from "../support/text-world.ts";
 
 test("every replica always matches the Fugue paper's algorithm [slow]", async (t) => {

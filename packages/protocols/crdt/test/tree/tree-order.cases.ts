@@ -3,7 +3,9 @@ import test from "ava";
 import * as fc from "fast-check";
 import { Reader } from "../../src/bytes/reader.ts";
 import { restore } from "../../src/history/index.ts";
-import * as crdt from "../../src/index.ts";
+import { Places } from "../../src/tree/places.ts";
+import { readPosition } from "../../src/tree/position.ts";
+import * as crdt from "../support/crdt-exact-ids.ts";
 import {
   copy,
   createDocument,
@@ -15,9 +17,7 @@ import {
   schema,
   type TreePlace,
   movableTree as tree,
-} from "../../src/index.ts";
-import { Places } from "../../src/tree/places.ts";
-import { readPosition } from "../../src/tree/position.ts";
+} from "../support/crdt-exact-ids.ts";
 import { writeUnorderedTrees } from "../support/unordered-trees.ts";
 
 const shape = schema.map({ trees: schema.record(schema.movableTree()) });

@@ -1,6 +1,6 @@
 import test from "ava";
 import * as fc from "fast-check";
-import { createDocument, schema } from "../../src/index.ts";
+import { createDocument, schema } from "../support/crdt-exact-ids.ts";
 import { DocumentWorld, documentSteps } from "../support/document-world.ts";
 
 test("undo and redo go through all transactions of a document [slow]", async (t) => {

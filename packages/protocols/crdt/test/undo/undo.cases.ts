@@ -19,7 +19,7 @@ test("undo and redo can repeatedly go through all transactions", async (t) => {
           // A surrogate pair is removed as a whole.
           else text.remove(at, Math.min(step.count, text.length - at));
         });
-        if (text.version().get("a") !== before.get("a")) states.push(text.toString());
+        if (text.version().get(text.replica) !== before.get(text.replica)) states.push(text.toString());
       }
       backAndForth(t, undo, states, () => text.toString(), rounds);
       const peer = createText({ replica: "b" });

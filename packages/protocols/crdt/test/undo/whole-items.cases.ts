@@ -4,7 +4,7 @@ import { depth } from "@coterie/test-support";
 import test from "ava";
 import * as fc from "fast-check";
 import { DocumentReplica } from "../../src/document/document-replica.ts";
-import { createDocument, schema, textIn } from "../../src/index.ts";
+import { createDocument, schema, textIn } from "../support/crdt-exact-ids.ts";
 
 const { map, listOf, list, movableList, record, removeWinsRecord, lwwRegister, counter, text, richText } =
   schema;

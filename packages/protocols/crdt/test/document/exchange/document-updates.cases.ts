@@ -9,7 +9,7 @@ import {
   decodeDocumentVersion,
   encodeDocumentVersion,
   schema,
-} from "../../../src/index.ts";
+} from "../../support/crdt-exact-ids.ts";
 import { DocumentWorld, documentSteps, nested } from "../../support/document-world.ts";
 import { everything, fill } from "../../support/everything.ts";
 

@@ -3,7 +3,7 @@ import test from "ava";
 import { DocumentReplica } from "../../../src/document/document-replica.ts";
 import { applyKeystroke } from "../../../src/document/exchange/keystroke.ts";
 import { decodeUpdate } from "../../../src/document/formats/update.ts";
-import { createDocument, schema } from "../../../src/index.ts";
+import { createDocument, schema } from "../../support/crdt-exact-ids.ts";
 
 function typed() {
   const [ann, bob, reader] = ["ann", "bob", "reader"].map((replica) =>

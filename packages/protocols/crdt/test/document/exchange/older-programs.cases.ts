@@ -11,7 +11,7 @@ import {
   encodeDocumentVersion,
   integer,
   schema,
-} from "../../../src/index.ts";
+} from "../../support/crdt-exact-ids.ts";
 
 const { map, record, text, enableWinsFlag, lwwRegister, orSet, richText, list, counter } = schema;
 const older = map({ cards: record(map({ done: enableWinsFlag(), title: text(), votes: counter() })) });

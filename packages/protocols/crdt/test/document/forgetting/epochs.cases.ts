@@ -1,7 +1,7 @@
 // Updates that cross the start of an epoch, and documents that older programs forward.
 import { deflateRawSync, inflateRawSync } from "node:zlib";
 import test from "ava";
-import { createDocument, decodeDocument, schema } from "../../../src/index.ts";
+import { createDocument, decodeDocument, schema } from "../../support/crdt-exact-ids.ts";
 
 const older = schema.map({ title: schema.text(), votes: schema.counter() });
 const newer = schema.map({

@@ -1,7 +1,7 @@
 import { depth, isShort } from "@coterie/test-support";
 import test from "ava";
 import * as fc from "fast-check";
-import { createDocument, decodeDocument, schema } from "../../../src/index.ts";
+import { createDocument, decodeDocument, schema } from "../../support/crdt-exact-ids.ts";
 import {
   documents,
   Editor,

@@ -7,7 +7,7 @@ import {
   decodeDocumentVersion,
   encodeDocumentVersion,
   HistoryForgottenError,
-} from "../../../src/index.ts";
+} from "../../support/crdt-exact-ids.ts";
 import { type DocumentStep, DocumentWorld, documentSteps, nested } from "../../support/document-world.ts";
 
 const members = ["ann", "bob"];

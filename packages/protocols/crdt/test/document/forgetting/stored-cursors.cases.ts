@@ -1,5 +1,5 @@
 import test from "ava";
-import { createDocument, decodeDocument, schema } from "../../../src/index.ts";
+import { createDocument, decodeDocument, schema } from "../../support/crdt-exact-ids.ts";
 
 for (const kind of ["text", "richText", "list", "movableList"])
   test(`${kind}: a stored cursor finds its element or nothing after history is discarded`, (t) => {

@@ -13,7 +13,7 @@ import {
   type Document,
   encode,
   schema,
-} from "../../../src/index.ts";
+} from "../../support/crdt-exact-ids.ts";
 
 const { map, record, gSet, twoPhaseSet, maxRegister, minRegister, boundedCounter: stock } = schema;
 const shape = record(

@@ -1,7 +1,13 @@
 // Trees in documents: with resets, time travel, undo and discarded history.
 import test from "ava";
 import * as fc from "fast-check";
-import { createDocument, type Document, decodeDocument, schema, type TreeView } from "../../../src/index.ts";
+import {
+  createDocument,
+  type Document,
+  decodeDocument,
+  schema,
+  type TreeView,
+} from "../../support/crdt-exact-ids.ts";
 
 const { map, record, movableTree, text } = schema;
 const shape = map({ outline: movableTree(), pages: record(map({ parts: movableTree(), title: text() })) });

@@ -16,7 +16,7 @@ test("a program can use a schema that it received as data once it has called the
 
 test("a program without lattices writes the same bytes as one with them, and reads its documents", async (t) => {
   const write = (replica: string) => {
-    const document = createDocument(notes, { replica });
+    const document = createDocument(notes, { unsafeReplicaId: replica });
     document.root.title.insert(0, "begun");
     return document;
   };

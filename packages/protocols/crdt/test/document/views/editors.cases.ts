@@ -1,6 +1,6 @@
 // What editors rely on: a text inside a document, and the undoing of formats that overlap.
 import test from "ava";
-import { createDocument, createRichText, Reader, schema, textIn } from "../../../src/index.ts";
+import { createDocument, createRichText, Reader, schema, textIn } from "../../support/crdt-exact-ids.ts";
 import "../../undo/editor-undo.cases.ts";
 import "../forgetting/stored-cursors.cases.ts";
 

@@ -7,7 +7,7 @@ import {
   operationCounts,
   restore,
 } from "../../../src/history/index.ts";
-import * as crdt from "../../../src/index.ts";
+import * as crdt from "../../support/crdt-exact-ids.ts";
 
 const { createDocument, createRichText, createText, schema } = crdt;
 const options = { replica: "a" };
@@ -95,7 +95,7 @@ test("the helpers of history treat texts and documents alike", (t) => {
       [new Map([["a", 18]]), 18, 0],
     );
     t.false(Buffer.from(encodeWithoutHistory(content)).includes("secret"));
-    const copy = emptyLike(content, { replica: "b" });
+    const copy = emptyLike(content, { unsafeReplicaId: "b" });
     restore(copy, { content });
     t.deepEqual([String(copy.root ?? copy), copy.replica, "root" in copy], ["kept", "b", "root" in content]);
   }

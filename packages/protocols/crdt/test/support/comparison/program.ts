@@ -171,7 +171,7 @@ export class Program {
       this.replicas[at] = empty;
       return true;
     }
-    const options = { ...this.#options, ...limits, replica, compression };
+    const options = { ...this.#options, ...limits, unsafeReplicaId: replica, compression };
     const decode = (bytes: Uint8Array): boolean => {
       const document = this.#crdt.decodeDocument(this.#schemaOf(layout), bytes, options);
       this.replicas[at] = { document, layout, views: [], stops: [] };
@@ -208,7 +208,7 @@ export class Program {
     const document = this.#crdt.createDocument(this.#schemaOf(layout), {
       ...this.#options,
       ...limits,
-      replica,
+      unsafeReplicaId: replica,
     });
     return { document, layout, views: [], stops: [] };
   }

@@ -7,7 +7,7 @@ import {
   decodeDocumentVersion,
   encodeDocumentVersion,
   schema,
-} from "../../../src/index.ts";
+} from "../crdt-exact-ids.ts";
 import { type Everything, everything, fill } from "../everything.ts";
 import { resealed } from "../mutations.ts";
 import { hold, sameBytes, type Target, wholeOrNot } from "./target.ts";

@@ -1,5 +1,7 @@
 // Messages of anti-entropy and awareness: whatever arrives, nothing is thrown into the transport, and
 // everything continues to work.
+
+import { encodeFrame } from "../../../src/sync/long/frames.ts";
 import {
   type AntiEntropy,
   createAntiEntropy,
@@ -11,8 +13,7 @@ import {
   type SyncHost,
   type SyncSource,
   sequenceSource,
-} from "../../../src/index.ts";
-import { encodeFrame } from "../../../src/sync/long/frames.ts";
+} from "../crdt-exact-ids.ts";
 import { everything, fill } from "../everything.ts";
 import { altered, type Mutation, resealed } from "../mutations.ts";
 import { hold, sameBytes, type Target, wholeOrNot } from "./target.ts";

@@ -12,7 +12,7 @@ import {
   encodeVersion,
   json,
   type Replicated,
-} from "../../../src/index.ts";
+} from "../crdt-exact-ids.ts";
 import { resealed } from "../mutations.ts";
 import { hold, sameBytes, type Target, wholeOrNot } from "./target.ts";
 
