@@ -50,7 +50,7 @@ export class Replica {
       intervalMs: 400,
       pushDelayMs: 0,
     });
-    const others = othersOver(link, id, peer);
+    const others = othersOver(link, id, peer, this.text.replica);
     this.view = new EditorView({
       parent,
       state: EditorState.create({
@@ -74,8 +74,8 @@ export class Replica {
 }
 
 /** Exchanges carets with the other side over the link. */
-function othersOver(link: Link, id: string, peer: string): Others {
-  const awareness = createAwareness(json as Codec<Presence>, { replica: id, timeoutMs: 10_000 });
+function othersOver(link: Link, id: string, peer: string, replica: string): Others {
+  const awareness = createAwareness(json as Codec<Presence>, { replica, timeoutMs: 10_000 });
   const listeners = new Set<() => void>();
   const tell = (): void => {
     for (const listener of listeners) listener();

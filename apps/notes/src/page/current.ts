@@ -11,7 +11,7 @@ export const name = new URLSearchParams(location.search).get("list") ?? "to do";
 export const owner = ownerOf(name);
 export const isOwner = owner !== undefined && owner === session?.user;
 
-export const createList = (): List => createDocument(list, { replica: crypto.randomUUID().slice(-12) });
+export const createList = (): List => createDocument(list);
 export const content = createList();
 export const client = connectDocuments("/", {
   keep: "coterie-notes",

@@ -24,7 +24,7 @@ interface Replica {
   readonly channel: Channel<Update>;
 }
 
-const empty = () => createDocument(shape, { replica: "empty" });
+const empty = () => createDocument(shape, { unsafeReplicaId: "empty" });
 
 const first = empty();
 const nothing = first.version();
@@ -32,7 +32,7 @@ first.root.text.insert(0, "a car");
 const beginning = first.encode();
 
 function contentOf(bytes: readonly number[]): Content {
-  const document = createDocument(shape, { replica: "reader" });
+  const document = createDocument(shape, { unsafeReplicaId: "reader" });
   document.apply(Uint8Array.from(bytes));
   return document.value();
 }
@@ -63,7 +63,7 @@ function create({ note, state }: Context<Content>): Model<Replica, Content> {
     start({ id, epoch, transport, clock }) {
       const before = replicas.get(id);
       const document = decodeDocument(shape, before?.document.encode() ?? beginning, {
-        replica: `${id}.${epoch}`,
+        unsafeReplicaId: `${id}.${epoch}`,
       });
       const replica = {
         document,

@@ -21,7 +21,7 @@ export function useDocument(name: string): SharedText;
 export function useDocument<const S extends Schema>(
   name: string,
   schema: S,
-  options?: Omit<DocumentOptions, "replica">,
+  options?: Omit<DocumentOptions, "unsafeReplicaId">,
 ): SharedDocument<S>;
 export function useDocument(name: string, schema?: Schema, options?: object): Shared {
   const session = useSession();
@@ -31,11 +31,7 @@ export function useDocument(name: string, schema?: Schema, options?: object): Sh
     );
   // biome-ignore lint/correctness/useExhaustiveDependencies: a schema that is written inline must not open the document again.
   const handle = useMemo(
-    () =>
-      session.handleOf(name, () => {
-        const replica = createReplicaId();
-        return schema ? createDocument(schema, { ...options, replica }) : createText({ replica });
-      }),
+    () => session.handleOf(name, () => (schema ? createDocument(schema, options) : createText())),
     [session, name],
   );
   useEffect(() => handle.retain(), [handle]);
@@ -44,11 +40,6 @@ export function useDocument(name: string, schema?: Schema, options?: object): Sh
       `${JSON.stringify(name)} is open both with and without a schema. Pass the same schema wherever you use this name.`,
     );
   return handle;
-}
-
-/** `crypto.randomUUID` is missing on pages that are served without TLS. */
-function createReplicaId(): string {
-  return btoa(String.fromCharCode(...crypto.getRandomValues(new Uint8Array(9))));
 }
 
 export function handleOf(shared: Shared): Handle {

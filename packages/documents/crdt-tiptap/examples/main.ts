@@ -4,7 +4,7 @@ import { Collaboration, CollaborationCaret, textIn } from "@coterie/crdt-tiptap"
 import { Editor } from "@tiptap/core";
 import { article, extensions } from "./schema.ts";
 
-const shared = createDocument(article, { replica: crypto.randomUUID().slice(-12) });
+const shared = createDocument(article);
 const room = connectDocuments("/").open("article", shared);
 const user = {
   name: location.hash.slice(1) || "Guest",

@@ -92,7 +92,7 @@ function synced(
   exchange: (send: (from: number, to: number, losesReply?: boolean) => void, steps: number) => unknown,
 ): Way {
   return (type, filled) => {
-    const nodes = Array.from({ length: replicas }, () => createDeltaSync(type, { incarnation: 1 }));
+    const nodes = Array.from({ length: replicas }, () => createDeltaSync(type));
     const send = (from: number, to: number, losesReply = false): void => {
       const message = nodes[from]!.messageFor(`${to}`);
       const reply = message && nodes[to]!.receive(`${from}`, message);

@@ -7,7 +7,7 @@ import {
   documentSource,
   type SyncSource,
 } from "@coterie/crdt";
-import { bytesCodec, type Channel, type Host, processIdOf, sleep } from "@coterie/host";
+import { bytesCodec, type Channel, type Host, sleep } from "@coterie/host";
 import { openSnapshots, type SnapshotStore } from "@coterie/storage";
 import { type Exchanged, limits, type SharedTexts, texts } from "../page/documents/shared-texts.ts";
 
@@ -29,12 +29,12 @@ export interface Documents extends AsyncDisposable {
   exchange(given: Exchanged, over: AbortSignal): Promise<Exchanged>;
 }
 
-async function restore(snapshots: SnapshotStore, replica: string): Promise<SharedTexts> {
+async function restore(snapshots: SnapshotStore): Promise<SharedTexts> {
   const stored = await snapshots.latest();
-  if (stored === undefined) return createDocument(texts, { replica, ...limits });
+  if (stored === undefined) return createDocument(texts, limits);
   const pieces: Uint8Array[] = [];
   for await (const piece of snapshots.read(stored)) pieces.push(piece.slice());
-  return decodeDocument(texts, Buffer.concat(pieces), { replica, ...limits });
+  return decodeDocument(texts, Buffer.concat(pieces), limits);
 }
 
 /**
@@ -43,12 +43,7 @@ async function restore(snapshots: SnapshotStore, replica: string): Promise<Share
  */
 export async function openDocuments(host: Host, group: Group): Promise<Documents> {
   const snapshots = await openSnapshots(host.disk, { folder });
-  return new SharedDocuments(
-    host,
-    snapshots,
-    await restore(snapshots, `${host.id} ${host.epoch}.${processIdOf(host)}`),
-    group,
-  );
+  return new SharedDocuments(host, snapshots, await restore(snapshots), group);
 }
 
 class SharedDocuments implements Documents {

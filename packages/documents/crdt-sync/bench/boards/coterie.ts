@@ -18,10 +18,7 @@ export const boardSchema = map({
 
 export function coterie(compact: boolean): Library {
   return (bytes) => {
-    const options = { replica: crypto.randomUUID().slice(-12) };
-    const document = bytes
-      ? decodeDocument(boardSchema, bytes, options)
-      : createDocument(boardSchema, options);
+    const document = bytes ? decodeDocument(boardSchema, bytes) : createDocument(boardSchema);
     const { body, cards, cells } = document.root;
     return {
       add: (keys) =>

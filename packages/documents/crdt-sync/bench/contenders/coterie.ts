@@ -32,7 +32,7 @@ export const contender: Contender = {
     const { createText } = await import("@coterie/crdt");
     const { connectDocuments } = await import("@coterie/crdt-sync/client");
     return () => {
-      const text = createText({ replica: crypto.randomUUID().slice(0, 8) });
+      const text = createText();
       return {
         get length() {
           return text.length;

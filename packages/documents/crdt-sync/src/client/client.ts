@@ -32,8 +32,8 @@ export interface OpenOptions {
 /** A connection to a document server. */
 export interface DocumentClient extends Disposable {
   /**
-   * Shares a text or document under a name until the room is closed. Each client needs a new replica id, such as
-   * `crypto.randomUUID().slice(-12)`. Throws `InvalidArgumentError` for a rich text that is not part of a document.
+   * Shares a text or document under a name until the room is closed. Throws `InvalidArgumentError` for a rich text that
+   * is not part of a document.
    */
   open(name: string, content: Content, options?: OpenOptions): Room;
   /**

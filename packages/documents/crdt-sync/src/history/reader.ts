@@ -35,7 +35,7 @@ export function historyFrom<Value>({ model, request }: HistorySource): DocumentH
     async load(version, wait = {}) {
       const moment = await momentAt(version, wait);
       if (moment.version === undefined) return moment.content;
-      const copy = emptyLike(moment.content, { replica: moment.content.replica });
+      const copy = emptyLike(moment.content, { unsafeReplicaId: moment.content.replica });
       restore(copy, moment);
       return copy;
     },

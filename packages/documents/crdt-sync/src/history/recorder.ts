@@ -135,7 +135,7 @@ export class Recorder {
     if (user !== "" && this.#users.size < USERS_MAX) this.#users.add(user);
     this.#cancelVersion ??= this.#later(this.#parts.everyMs, () => this.saveNow());
     if (this.#opened === undefined) return;
-    const opened = decodeLike(this.#content, this.#opened, { replica: this.#content.replica });
+    const opened = decodeLike(this.#content, this.#opened, { unsafeReplicaId: this.#content.replica });
     this.#opened = undefined;
     this.#parts.saveVersion(snapshotOf(opened, this.changedMs, []));
   }

@@ -79,7 +79,7 @@ export class Histories {
             body: encodeJson(body),
           };
           return this.#handle(method, request, ({ content }) => {
-            model ??= emptyLike(content, { replica: content.replica });
+            model ??= emptyLike(content, { unsafeReplicaId: content.replica });
           });
         }),
     });
@@ -174,7 +174,7 @@ async function restoreVersion(call: Call): Promise<Uint8Array> {
   if (recorder.changedMs !== undefined) recorder.saveNow();
   // The restore has its own replica id, so that it is credited to its user like an update of a client.
   const replica = `${shared.content.replica}.${recorder.restores++}`;
-  const copy = decodeLike(shared.content, shared.content.encode(), { replica });
+  const copy = decodeLike(shared.content, shared.content.encode(), { unsafeReplicaId: replica });
   restore(copy, earlier);
   const update = copy.takeUpdate();
   if (update !== undefined) await shared.write({ replica, user }, update);

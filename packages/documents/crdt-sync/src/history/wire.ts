@@ -45,7 +45,7 @@ export function decodeState(body: Uint8Array): State {
 export function momentOf(model: Content, reference: Reference, bytes: Uint8Array): Moment {
   const version = versionIn(model, reference);
   return {
-    content: decodeLike(model, bytes, { replica: "~history", history: version !== undefined }),
+    content: decodeLike(model, bytes, { unsafeReplicaId: "~history", history: version !== undefined }),
     version,
   };
 }

@@ -6,10 +6,7 @@ const pauseMs = 1_000;
 
 /** This page's replica of the shared texts. It can always be edited, and synchronises with a node whenever one is reachable. */
 export class Replica {
-  readonly document: SharedTexts = createDocument(texts, {
-    replica: crypto.randomUUID().slice(-12),
-    ...limits,
-  });
+  readonly document: SharedTexts = createDocument(texts, limits);
   /** The error message of the last exchange; empty if the exchange succeeded. */
   trouble = "";
   readonly #source: SyncSource = documentSource(this.document);

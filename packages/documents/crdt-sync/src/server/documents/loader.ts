@@ -76,7 +76,7 @@ export class Loader {
     const opening = isCompanion(name) && updates.length === 0 ? `c${this.failures}` : this.#openings++;
     const record = isCompanion(name) ? undefined : this.record;
     const options = {
-      replica: `${this.#process}.${opening}`,
+      unsafeReplicaId: `${this.#process}.${opening}`,
       history: record !== undefined,
       ...(kind !== "text" && { nowMs: this.#nowMs }),
     };
@@ -114,7 +114,7 @@ export class Loader {
       if (!isDamage(error)) throw error;
       this.failures++;
       const options = {
-        replica: `${this.#process}.repair`,
+        unsafeReplicaId: `${this.#process}.repair`,
         history: !isCompanion(name) && this.record !== undefined,
       };
       if (!(await this.#repairs.restore(name, () => createContent(kind, undefined, options)))) throw error;

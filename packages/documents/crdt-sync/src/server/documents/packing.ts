@@ -99,7 +99,7 @@ export class PackedContent {
       if (answer.length < 2 * sizeOf((content as unknown as { value(): unknown }).value())) return answer;
     }
     // A copy without history answers, because updates, rich texts and movable lists would include removed content.
-    return missingIn(other, decodeLike(content, bytes, { replica: content.replica }), isPage);
+    return missingIn(other, decodeLike(content, bytes, { unsafeReplicaId: content.replica }), isPage);
   }
 
   readsCompact(version: Uint8Array): boolean {
