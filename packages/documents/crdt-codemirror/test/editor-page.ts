@@ -23,7 +23,10 @@ interface World {
 }
 
 function world(content = "", more: Extension = [], options: { readonly elementsMax?: number } = {}): World {
-  const [text, peer] = [createText({ replica: "here", ...options }), createText({ replica: "peer" })];
+  const [text, peer] = [
+    createText({ unsafeReplicaId: "here", ...options }),
+    createText({ unsafeReplicaId: "peer" }),
+  ];
   peer.insert(0, content);
   text.apply(peer.updateSince(text.version()));
   const extensions = [replicated(text), more];
@@ -322,8 +325,8 @@ async function longText(): Promise<string[]> {
 function inDocument(): string[] {
   const fields = schema.map({ title: schema.text(), notes: schema.text(), done: schema.enableWinsFlag() });
   const [here, peer] = [
-    createDocument(fields, { replica: "here" }),
-    createDocument(fields, { replica: "peer" }),
+    createDocument(fields, { unsafeReplicaId: "here" }),
+    createDocument(fields, { unsafeReplicaId: "peer" }),
   ];
   const [title, notes] = ([here.root.title, here.root.notes] as const).map(
     (text) => new View({ state: EditorState.create({ extensions: replicated(textIn(here, text)) }) }),

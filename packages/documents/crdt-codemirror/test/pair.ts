@@ -5,7 +5,7 @@ import { HeadlessView } from "./headless.ts";
 
 /** Two editors on two replicas, which `meet` synchronizes. */
 export function pair(content = "", more = () => []) {
-  const texts = ["ann", "bob"].map((replica) => createText({ replica }));
+  const texts = ["ann", "bob"].map((replica) => createText({ unsafeReplicaId: replica }));
   texts[0].insert(0, content);
   const meet = () => {
     for (const one of texts)

@@ -32,7 +32,7 @@ async function pair(
   const states = new Map<string, Presence>();
   const listeners = new Set<() => void>();
   const open = (name: string) => {
-    const shared = createDocument(article, { replica: name });
+    const shared = createDocument(article, { unsafeReplicaId: name });
     shared.apply(server.encode());
     const others = {
       states,

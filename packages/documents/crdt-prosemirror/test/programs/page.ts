@@ -36,7 +36,7 @@ const othersOf = (replica: string): PresenceChannel => ({
 });
 
 const editors = ["ann", "bob"].map((replica) => {
-  const document = createDocument(fields, { replica });
+  const document = createDocument(fields, { unsafeReplicaId: replica });
   const text = textIn(document, document.root.notes);
   const place = window.document.body.appendChild(window.document.createElement("div"));
   place.id = replica;

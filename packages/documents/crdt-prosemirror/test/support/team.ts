@@ -19,7 +19,9 @@ export async function team(lines: readonly string[], plugins: readonly Plugin[] 
 /** Like `team`, for any document. */
 export async function teamOn(document: Node, plugins: readonly Plugin[] = []) {
   const { schema } = document.type;
-  const texts = ["ann", "bob", "cy"].map((replica) => createRichText({ replica, marks: marksFor(schema) }));
+  const texts = ["ann", "bob", "cy"].map((replica) =>
+    createRichText({ unsafeReplicaId: replica, marks: marksFor(schema) }),
+  );
   const send = (from: number, to: number): void =>
     void texts[to]!.apply(texts[from]!.updateSince(texts[to]!.version()));
   const meet = (): void => {

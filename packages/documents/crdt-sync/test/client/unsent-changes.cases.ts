@@ -5,10 +5,14 @@ import { Pages, Server } from "../support/pages.ts";
 
 const note = schema.map({ body: schema.text(), done: schema.enableWinsFlag() });
 const kinds = {
-  text: { content: "text", create: (replica) => createText({ replica }), bodyOf: (text) => text },
+  text: {
+    content: "text",
+    create: (replica) => createText({ unsafeReplicaId: replica }),
+    bodyOf: (text) => text,
+  },
   document: {
     content: note,
-    create: (replica) => createDocument(note, { replica }),
+    create: (replica) => createDocument(note, { unsafeReplicaId: replica }),
     bodyOf: ({ root }) => root.body,
   },
 };

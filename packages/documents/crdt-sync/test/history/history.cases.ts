@@ -75,7 +75,7 @@ test("pages without a history of their own save, compare and restore versions, a
 
 test("words are credited to the user who sent them, whatever replica id they have", async (t) => {
   const { url } = await serve(t, temporaryFolder(t), { authorize, history: true });
-  const ann = await open(t, url, "ann", createText({ replica: "ann's" }));
+  const ann = await open(t, url, "ann", createText({ unsafeReplicaId: "ann's" }));
   ann.content.insert(0, "own ");
   const tab = createText({ replica: "her other tab" });
   tab.apply(ann.content.updateSince(new Map()));
@@ -84,7 +84,7 @@ test("words are credited to the user who sent them, whatever replica id they hav
   ann.leave();
   const relaying = await open(t, url, "ann", tab);
   await until(() => relaying.room.status.isStored);
-  const eve = await open(t, url, "eve", createText({ replica: "ann's" }));
+  const eve = await open(t, url, "eve", createText({ unsafeReplicaId: "ann's" }));
   eve.content.insert(12, "forged");
   t.deepEqual(await credits(eve.history), [
     ["own relayed ", "ann"],

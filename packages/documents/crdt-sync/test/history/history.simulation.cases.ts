@@ -113,7 +113,7 @@ test("each server has the versions of the others", async (t) => {
 });
 
 test("a pending update is not credited to the user whose update releases it", (t) => {
-  const [server, ann] = ["server", "ann"].map((replica) => createText({ replica }));
+  const [server, ann] = ["server", "ann"].map((replica) => createText({ unsafeReplicaId: replica }));
   const witness = new Witness(
     () => server,
     () => 0,

@@ -122,7 +122,7 @@ function recording({ host, pause }, opened) {
     closed: () => writes.push("closed"),
   });
   const send = (user, words) => {
-    const page = createText({ replica: user ?? "peer" });
+    const page = createText({ unsafeReplicaId: user ?? "peer" });
     page.apply(text.updateSince(new Map()));
     append(page, words);
     const update = page.takeUpdate();

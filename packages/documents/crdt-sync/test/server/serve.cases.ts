@@ -11,7 +11,7 @@ import { serve } from "../support/served.ts";
 function page(t: ExecutionContext, url: string, replica: string, options: ConnectOptions = {}) {
   const client = connectDocuments(url, options);
   t.teardown(() => client[Symbol.dispose]());
-  const text = createText({ replica });
+  const text = createText({ unsafeReplicaId: replica });
   return { client, text, room: client.open("notes", text) };
 }
 

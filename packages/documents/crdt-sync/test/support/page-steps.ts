@@ -43,7 +43,11 @@ export function rawPage(world, server) {
   };
 }
 
-export const join = (room, name = `document ${room}`, text = createText({ replica: `page ${room}` })) => ({
+export const join = (
+  room,
+  name = `document ${room}`,
+  text = createText({ unsafeReplicaId: `page ${room}` }),
+) => ({
   kind: "join",
   room,
   document: name,

@@ -146,7 +146,10 @@ export class Pages {
   }
 
   /** Opens a page with one document. With `keep`, it is a tab of the browser. */
-  open(replica, { server = "s", name = "notes", content = createText({ replica }), ...options } = {}) {
+  open(
+    replica,
+    { server = "s", name = "notes", content = createText({ unsafeReplicaId: replica }), ...options } = {},
+  ) {
     const process = { isKilled: false };
     return owner.run(process, () => {
       const client = connectDocuments(`ws://${server}/`, options);

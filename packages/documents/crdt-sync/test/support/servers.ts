@@ -96,7 +96,7 @@ export async function assemble(plain, { reauthorize, ...options } = {}) {
       }),
     connect: (more) => connect({ ...settings, authorize, ...more }, pause),
     /** Resolves with a page of the user `replica` that has joined. */
-    async page(replica, name = "d", content = createText({ replica })) {
+    async page(replica, name = "d", content = createText({ unsafeReplicaId: replica })) {
       const page = node.connect();
       await page.join(name, content);
       return page;
@@ -134,7 +134,7 @@ function connect(settings, pause) {
       page.connection.receive(clientMessages.encode({ room: 0, ...message }));
       return pause(30);
     },
-    join(document = "d", content = page.content ?? createText({ replica: "page" })) {
+    join(document = "d", content = page.content ?? createText({ unsafeReplicaId: "page" })) {
       const { replica } = Object.assign(page, { content }).content;
       return page.say({
         kind: "join",

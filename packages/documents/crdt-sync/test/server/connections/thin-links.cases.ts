@@ -54,7 +54,7 @@ test.serial("typing waits for a paste in its own room, so that others need not j
   let joins = 0;
   const authorize = async () => ++joins && { mayWrite: true, user: "" };
   const { server, page } = await onThinLink(world, { authorize, link: { ...full, bytesPerMs: 40 } });
-  const [bob, text] = [world.open("bob"), createText({ replica: "ann" })];
+  const [bob, text] = [world.open("bob"), createText({ unsafeReplicaId: "ann" })];
   const other = page.client.open("other", text);
   await world.runFor(100);
   write(page, paste);
@@ -155,7 +155,7 @@ test.serial("a page gets changes although others move their carets faster than i
 test.serial("a page is not replaced by the late join of its own lost connection", async (t) => {
   using world = new Pages();
   const { server, sockets, page } = await onThinLink(world);
-  const text = createText({ replica: "ann" });
+  const text = createText({ unsafeReplicaId: "ann" });
   write(page, paste.slice(0, 10_000));
   await world.runFor(1);
   const room = page.client.open("other", text);

@@ -46,7 +46,7 @@ test("documents: a stored update is never needed again, in any order, and across
     const { below, pick } = await ask((node) => node);
     const authors = ["a", "b", "c"].map((name) => ({
       name,
-      copy: createDocument(content, { replica: name }),
+      copy: createDocument(content, { unsafeReplicaId: name }),
       unsent: [],
       pending: new Set(),
       count: 0,
@@ -182,11 +182,11 @@ test("documents: a crowd of quiet documents is packed, except those that would l
         return i === 2 ? new Uint8Array(2 ** 17 + 1) : content.updateSince(new Map());
       };
       const decode = (bytes) => {
-        const text = createText({ replica: "server" });
+        const text = createText({ unsafeReplicaId: "server" });
         text.apply(bytes);
         return text;
       };
-      const source = new PackedContent(packer, createText({ replica: "server" }), { encode, decode });
+      const source = new PackedContent(packer, createText({ unsafeReplicaId: "server" }), { encode, decode });
       source.apply(i === 0 ? second : first);
       return source;
     });

@@ -262,7 +262,7 @@ test("quiet open documents keep only their bytes, and lose nothing", async (t) =
       }),
   });
   await world.until(() => world.node("n1") !== undefined, 10_000);
-  const page = createDocument(content, { replica: "page" });
+  const page = createDocument(content, { unsafeReplicaId: "page" });
   page.root.title.insert(0, "hello");
   page.root.likes.add(1);
   const first = page.takeUpdate();

@@ -86,7 +86,7 @@ test.serial(
     using world = new Pages();
     const server = await served(world, { content: notes, forgetAfter: 10, idleMs: 100 });
     const open = (replica, schema = notes) =>
-      world.open(replica, { content: createDocument(schema, { replica }) });
+      world.open(replica, { content: createDocument(schema, { unsafeReplicaId: replica }) });
     const insert = (page, words) => page.do(({ root }) => root.note.insert(root.note.length, words));
     const [ann, bob] = [open("ann"), open("bob")];
     insert(ann, "a secret");
