@@ -22,7 +22,7 @@ export interface ApplyReport {
   readonly applied: number;
   /** How many updates of this call are buffered because operations that they depend on are missing. */
   readonly held: number;
-  /** The first missing operations for each pending update, including updates from earlier calls. */
+  /** The operations that pending updates wait for, including updates from earlier calls, as one range for each replica. */
   readonly missing: readonly MissingCause[];
 }
 
