@@ -97,7 +97,7 @@ export const movableTree: MovableTreeType = {
       parent,
       ...(position && { position }),
     })),
-  has: (state, node) => state.store.places.isBelow(node, treeRoot),
+  has: (state, node) => state.store.places.isConnected(node),
   parentOf: (state, node) => state.store.places.parentOf(node),
   children: (state, node) => state.store.places.children(node),
 };
@@ -152,7 +152,7 @@ export function put(
 /** A move without a place may come before the creation of its parent. */
 function checkParent(state: MovableTree, parent: string, place: TreePlace | undefined): void {
   const { places } = state.store;
-  if (place !== undefined && !places.isBelow(parent, treeRoot))
+  if (place !== undefined && !places.isConnected(parent))
     throw new InvalidArgumentError(
       `The parent ${describe(parent)} is not in the tree. Create it before you choose a place under it. The root is "".`,
     );

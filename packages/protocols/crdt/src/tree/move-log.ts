@@ -4,8 +4,7 @@ import { compareDots } from "../kernel/dots.ts";
 import { Places } from "./places.ts";
 import type { Position } from "./position.ts";
 
-/** The root, which always exists. */
-export const treeRoot = "";
+export { treeRoot } from "./places.ts";
 
 /**
  * Places a node under a parent, which creates or moves the node. Without a parent, removes the node. The dot identifies the
@@ -98,7 +97,7 @@ export class MoveLog implements Iterable<Move> {
     const later = end < 0 ? [] : this.#revert(end);
     const last = this.lastMoves();
     const idle = this.#moves.filter(
-      (move) => last.get(move.node) !== move || !this.#places.isBelow(move.node, treeRoot),
+      (move) => last.get(move.node) !== move || !this.#places.isConnected(move.node),
     );
     for (const move of later) this.#append(move);
     return idle;

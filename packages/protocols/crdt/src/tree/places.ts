@@ -2,7 +2,12 @@ import { getOrCreate } from "../collections.ts";
 import type { Position } from "./position.ts";
 import { type Sibling, SiblingOrder } from "./sibling-order.ts";
 
+/** The root, which always exists. */
+export const treeRoot = "";
+
 const NO_CHILDREN: ReadonlySet<string> = /* @__PURE__ */ new Set();
+/** Shorter walks to the root are not worth remembering. */
+const LONG_PATH = 16;
 const snapshots = /* @__PURE__ */ new WeakSet<object>();
 
 /** Parents and children of nodes. The parent of a removed node is undefined. */
@@ -13,6 +18,8 @@ export class Places {
   #positions: Map<string, Position> | undefined;
   /** Only for parents under which a place was chosen. */
   #orders: Map<string, SiblingOrder> | undefined;
+  /** For the nodes of long paths, whether they are connected to the root. */
+  #connected: Map<string, boolean> | undefined;
 
   has(node: string): boolean {
     return this.#parents.has(node);
@@ -78,11 +85,26 @@ export class Places {
     });
   }
 
-  /** Whether `node` is `ancestor` or below it. O(depth). */
+  /** Whether `node` is `ancestor` or below it. O(depth), or O(1) if `ancestor` has no children. */
   isBelow(node: string, ancestor: string): boolean {
+    if (!this.#children.has(ancestor)) return node === ancestor;
     for (let at: string | undefined = node; at !== undefined; at = this.#parents.get(at))
       if (at === ancestor) return true;
     return false;
+  }
+
+  /** Whether a node is connected to the root. Long paths are walked only once, until a node with children moves. */
+  isConnected(node: string): boolean {
+    const path: string[] = [];
+    let at: string | undefined = node;
+    for (; at !== undefined && at !== treeRoot && !this.#connected?.has(at); at = this.#parents.get(at))
+      path.push(at);
+    const isConnected = at === treeRoot || (at !== undefined && this.#connected!.get(at)!);
+    if (path.length > LONG_PATH) {
+      this.#connected ??= new Map();
+      for (const one of path) if (this.#parents.has(one)) this.#connected.set(one, isConnected);
+    }
+    return isConnected;
   }
 
   put(node: string, parent: string | undefined, position?: Position): void {
@@ -100,6 +122,8 @@ export class Places {
   }
 
   delete(node: string): void {
+    if (this.#children.has(node)) this.#connected = undefined;
+    else this.#connected?.delete(node);
     const parent = this.#parents.get(node);
     this.#parents.delete(node);
     if (parent === undefined) return;
