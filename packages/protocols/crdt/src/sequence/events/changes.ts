@@ -101,6 +101,11 @@ export class Changes<Inserted extends Joinable> {
     return this.#listeners.size > 0;
   }
 
+  /** Whether a transaction or an update is being collected. */
+  get isOpen(): boolean {
+    return this.#depth > 0;
+  }
+
   get isFollowed(): boolean {
     return this.#listeners.size > 0 || this.recorders.size > 0;
   }

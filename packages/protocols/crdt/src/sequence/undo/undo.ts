@@ -1,6 +1,7 @@
 import { checkBoolean, checkCount, checkFunction, refuseUnknown } from "../../arguments.ts";
 import { refuseAsync, syncResult } from "../../callbacks.ts";
 import { firstIndex, getOrCreate } from "../../collections.ts";
+import { InvalidArgumentError } from "../../errors.ts";
 import type { Joinable, Recorder } from "../events/changes.ts";
 import { REMOVE_FORWARD } from "../log.ts";
 import type { Sequence } from "../sequence.ts";
@@ -15,7 +16,10 @@ export interface Undo {
   readonly undoDepth?: number | undefined;
   /** The number of steps that can be redone. */
   readonly redoDepth?: number | undefined;
-  /** Reverts the last transaction, but not what other replicas have changed since. Returns false if nothing can be undone. */
+  /**
+   * Reverts the last transaction, but not what other replicas have changed since. Returns false if nothing can be undone.
+   * Throws InvalidArgumentError within a transaction, as `redo` does.
+   */
   undo(): boolean;
   /** Repeats the last undone transaction. Returns false if there is none, or if there were edits since the undo. */
   redo(): boolean;
@@ -104,11 +108,30 @@ export abstract class UndoSteps<Step> implements GroupingUndo {
   }
 
   undo(): boolean {
+    this.refuseInTransaction();
     return this.run("undo", this.undoable.pop());
   }
 
   redo(): boolean {
+    this.refuseInTransaction();
     return this.run("redo", this.redoable.pop());
+  }
+
+  /** Whether a transaction is running. */
+  abstract get isOpen(): boolean;
+
+  /** An undo is a step of its own, so it cannot be part of another step. */
+  refuseInTransaction(): void {
+    if (this.isOpen)
+      throw new InvalidArgumentError(
+        "undo and redo are not allowed within a transaction: call them afterwards.",
+      );
+  }
+
+  /** Sets the maximum number of steps, and discards the oldest steps beyond it. */
+  limit(stepsMax: number): void {
+    this.stepsMax = stepsMax;
+    for (const steps of [this.undoable, this.redoable]) steps.splice(0, steps.length - stepsMax);
   }
 
   beginStep(): void {
@@ -176,6 +199,7 @@ export abstract class UndoSteps<Step> implements GroupingUndo {
 /** What the undo history needs from its text or list. */
 export interface Undoable<Content> {
   transact(edits: () => void): void;
+  internals(): { readonly changes: { readonly isOpen: boolean } };
   /** Inserts right after an element, which may be removed. */
   insertBehind(replica: number, seq: number, content: Content): void;
   remove(index: number, count: number): void;
@@ -241,6 +265,10 @@ export class UndoHistory<Content extends Joinable>
     this.self = self;
     Object.assign(this, undoOptions(options));
     this.#stop = follow(this);
+  }
+
+  get isOpen(): boolean {
+    return this.target.internals().changes.isOpen;
   }
 
   stop(): void {
