@@ -2,7 +2,7 @@ import { checkEncoding, checkFunction, checkReturned, refuseUnknown } from "../a
 import { isBytes } from "../bytes/is-bytes.ts";
 import { CrdtError, InvalidArgumentError } from "../errors.ts";
 import type { ApplyReport } from "../sequence/engine.ts";
-import { type Undo, type UndoOptions, undoOptions } from "../sequence/undo/undo.ts";
+import type { Undo, UndoOptions } from "../sequence/undo/undo.ts";
 import { covers, type Tally } from "../sequence/version.ts";
 import type { ValuePath } from "./assign/assignment.ts";
 import { assign } from "./assign/plan.ts";
@@ -88,10 +88,7 @@ export class DocumentReplica {
 
   trackUndo(options: UndoOptions = {}): Undo {
     const { writing } = this.#state;
-    const chosen = undoOptions(options);
-    // A toolbar that asks for the history later must not change the rule.
-    writing.removesInserted = options.removesInserted ?? (writing.isTracked && writing.removesInserted);
-    writing.trackUndo(chosen);
+    writing.trackUndo(options);
     return writing;
   }
 

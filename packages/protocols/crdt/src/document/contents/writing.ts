@@ -1,6 +1,12 @@
 import type { Causal } from "../../kernel/dot-store.ts";
 import { runThenNotify } from "../../sequence/events/listeners.ts";
-import { never, type StepFilter, type UndoOptions, UndoSteps } from "../../sequence/undo/undo.ts";
+import {
+  never,
+  type StepFilter,
+  type UndoOptions,
+  UndoSteps,
+  undoOptions,
+} from "../../sequence/undo/undo.ts";
 import type { Assignment, Write } from "../assign/assignment.ts";
 import type { Entry } from "../entries/entry.ts";
 import type { Events } from "../events.ts";
@@ -144,11 +150,13 @@ export class Writing extends UndoSteps<Step> {
     return this.stepsMax > 0;
   }
 
-  trackUndo({ stepsMax, joins, ignores }: Required<UndoOptions>): void {
+  trackUndo(options: UndoOptions): void {
+    const { stepsMax, joins, ignores, removesInserted } = undoOptions(options);
     // A toolbar that asks for the history later must not remove the earlier rules.
+    if (options.removesInserted !== undefined || !this.isTracked) this.removesInserted = removesInserted;
     if (joins !== never || !this.isTracked) this.joins = joins;
     if (ignores !== never || !this.isTracked) this.ignores = ignores;
-    this.stepsMax = stepsMax;
+    if (options.stepsMax !== undefined || !this.isTracked) this.limit(stepsMax);
     if (itemFilter.provided) this.stepFilter ??= new itemFilter.provided(this);
     for (const part of this.contents.unpackedSequences) this.follow(part);
   }
@@ -171,6 +179,8 @@ export class Writing extends UndoSteps<Step> {
     // The undo history of this part must join two steps exactly when the document joins the steps that contain them.
     const joins = (): boolean => this.#joinsLast && this.undoable.at(-1)!.sequences.has(part);
     part.undo ??= part.sequence.trackUndo({ stepsMax: this.stepsMax, joins, ignores: () => this.#isIgnored });
+    // With a lower limit than the document's, the part would lose its share of old steps.
+    (part.undo as UndoSteps<unknown>).limit(this.stepsMax);
   }
 
   stop(): void {

@@ -102,11 +102,15 @@ function undoOf<S extends Schema>(
   key: string,
   options: EditorUndoOptions = {},
 ): EditorUndo & GroupingUndo {
-  const { stepsMax } = undoOptions(options);
-  const { isShown } = options;
+  undoOptions(options);
+  const { isShown, stepsMax } = options;
   if (isShown !== undefined) checkFunction("isShown", isShown);
   refuseAsync("isShown", isShown);
-  const history = getOrCreate(histories, document, () => document.trackUndo({ stepsMax }) as Writing);
+  const history = getOrCreate(
+    histories,
+    document,
+    () => document.trackUndo(stepsMax ? { stepsMax } : {}) as Writing,
+  );
   history.removesInserted = options.removesInserted ?? history.removesInserted;
   history.editors ??= new Set();
   const editors = history.editors as Set<EditorUndoOptions & { readonly key: string }>;
@@ -127,6 +131,7 @@ function undoOf<S extends Schema>(
   // Each text keeps its own steps, so the steps of different texts can be reverted in any order.
   const revert = (turn: Turn): boolean => {
     if (isWhole) return history[turn]();
+    history.refuseInTransaction();
     const [steps, shown] = [history[`${turn}able`], shownIn(turn)];
     const at = shown.findLastIndex(({ length }) => length > 0);
     const step = steps[at];
