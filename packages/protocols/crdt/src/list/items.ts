@@ -108,10 +108,20 @@ export class Items<T> {
       return undefined;
     }
     register.set(keyOf(item), latest);
-    // An item kept when history was discarded has an old value. Drop it, because replicas that discard history later lack it.
     if (before) this.#discard(before);
-    else if (record.kind === "replaced" && this.slotAt(item)?.kind === "kept") this.#discard(item);
+    if (record.kind === "replaced") this.#eraseFirstValue(item, record.value);
     return before ?? item;
+  }
+
+  #eraseFirstValue(item: Element, value: T): void {
+    const { kind } = this.slotAt(item)!;
+    // No update contains an item that was kept when history was discarded, so it needs no value of its own.
+    if (kind === "kept") this.#discard(item);
+    else if (kind !== "emptied" && this.#retention !== "everything")
+      this.#slots.put(item.replica, this.#sequence.log.contentOf(item.replica, item.seq), {
+        kind: "updated",
+        value,
+      });
   }
 
   /** Removes an item's registers. Returns the element where it was shown. */

@@ -11,9 +11,12 @@ export type Slot<T> = Item<T> | Moved | Replaced<T> | Outdated;
 
 export type Item<T> = New<T> | Emptied;
 
-/** `"kept"` marks items that were kept when history was discarded. */
+/**
+ * `"kept"` marks items that were kept when history was discarded. `"updated"` marks items whose first value was erased. They
+ * carry their latest value instead, because a replica may receive an item before the replacement of its value.
+ */
 export interface New<T> {
-  readonly kind: "new" | "kept";
+  readonly kind: "new" | "kept" | "updated";
   readonly value: T;
 }
 
@@ -44,7 +47,7 @@ export interface Outdated {
   readonly time: number;
 }
 
-const kinds = ["new", "moved", "replaced", "outdated", "kept", "emptied"] as const;
+const kinds = ["new", "moved", "replaced", "outdated", "kept", "emptied", "updated"] as const;
 
 export function isItem<T>(slot: Slot<T> | undefined): slot is Item<T> {
   return slot !== undefined && !("item" in slot);
@@ -66,7 +69,7 @@ export class Slots<T> extends Values<Slot<T>> {
     const references: ElementId[] = [];
     for (let at = stagedAt; at < stagedAt + count; at++) {
       const slot = this.peekStaged(at);
-      if (slot === undefined || slot.kind === "new") continue;
+      if (slot === undefined || slot.kind === "new" || slot.kind === "updated") continue;
       if (!("item" in slot))
         throw new InvalidUpdateError("it has an item of a kind that only exists after discarding history");
       references.push(slot.item);
@@ -95,6 +98,7 @@ export class Slots<T> extends Values<Slot<T>> {
 
   /** A slot whose value was dropped counts as equal to any slot that differs only in the value. */
   protected override equal(a: Slot<T>, b: Slot<T>): boolean {
+    if (a.kind === "updated" || b.kind === "updated") return isItem(a) && isItem(b);
     const bare = a.kind !== b.kind;
     return super.equal(bare ? withoutValue(a) : a, bare ? withoutValue(b) : b);
   }
@@ -116,7 +120,8 @@ function slotCodec<T>(codec: Codec<T>): Codec<Slot<T>> {
       const kind = kinds[reader.byte()];
       if (kind === undefined) throw new CorruptBytesError("a slot has an unknown kind");
       if (kind === "emptied") return { kind };
-      if (kind === "new" || kind === "kept") return { kind, value: readWith(codec, reader) };
+      if (kind === "new" || kind === "kept" || kind === "updated")
+        return { kind, value: readWith(codec, reader) };
       const record = readRecord(reader);
       return kind === "replaced" ? { kind, ...record, value: readWith(codec, reader) } : { kind, ...record };
     },
