@@ -72,6 +72,17 @@ export class Nodes {
     return before;
   }
 
+  /** A number that is higher for later leaves, until the next split. */
+  order(leaf: number): number {
+    let order = 0;
+    let child = leaf;
+    for (let node = this.#parents[leaf]!; node !== NONE; node = this.#innerParents[node]!) {
+      order += (this.#children.indexOf(child, node * FAN) - node * FAN) * FAN ** (this.#levels[node]! - 1);
+      child = node;
+    }
+    return order;
+  }
+
   /** Creates a leaf after `left`, and moves `moved` visible elements from `left` to the new leaf. */
   split(left: number, moved: number): number {
     const right = this.#leaves++;

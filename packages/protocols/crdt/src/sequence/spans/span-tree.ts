@@ -192,6 +192,11 @@ export class SpanTree {
     return index;
   }
 
+  /** A number that is higher for later spans, until the next change. Unlike `index`, it also orders removed spans. */
+  order(): number {
+    return this.#nodes.order(this.leaf) * LEAF + this.slot;
+  }
+
   /**
    * Extends the last insertion if `seq` continues it and nothing else has changed since; otherwise returns false. Each typed
    * character costs O(1), apart from updating the counts of the nodes above. Leaves the cursor right after the new elements.
