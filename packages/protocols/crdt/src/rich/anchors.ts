@@ -1,8 +1,10 @@
-import { firstAtLeast, getOrCreate } from "../collections.ts";
+import { firstAtLeast, firstIndex, getOrCreate } from "../collections.ts";
 import type { ElementId } from "../sequence/content.ts";
 import type { Cursor } from "../sequence/cursor.ts";
+import { insertedBefore } from "../sequence/history/time-travel.ts";
 import type { Sequence } from "../sequence/sequence.ts";
 import type { Anchor } from "./mark.ts";
+import type { RichUnits } from "./rich-units.ts";
 
 /** Elements that have an anchor right after them. */
 export class Borders {
@@ -50,16 +52,23 @@ function elementAt(sequence: Sequence, index: number): Pick<Anchor, "element"> {
   return { element: { replica: replicas.id(tree.replica), seq: tree.seq + tree.offset } };
 }
 
+/** The sequence number of the element at a position in a replica's content. O(log² n). */
+export function seqOf(sequence: Sequence, replica: number, at: number): number {
+  return firstIndex(0, sequence.log.next(replica), (seq) => insertedBefore(sequence, replica, seq + 1) > at);
+}
+
 /**
  * The last removed element between an index and the next visible character that has an anchor right after it, if any. There is
  * none behind the last insertion of the replica `self`: others' concurrent text could otherwise land inside the word being typed.
  */
 export function borderAt(
-  { tree, replicas, log }: Sequence,
+  sequence: Sequence,
+  units: RichUnits,
   borders: Borders,
   index: number,
   self: number | undefined,
 ): { replica: number; seq: number } | undefined {
+  const { tree, replicas, log } = sequence;
   if (tree.isEmpty) return undefined;
   let found: { replica: number; seq: number } | undefined;
   tree.seekAfter(index);
@@ -70,6 +79,9 @@ export function borderAt(
     const { replica, seq: from, size } = tree;
     const seq = borders.last(replicas.id(replica), from, from + size);
     if (seq !== undefined) found = { replica, seq };
+    // The marks of a replica are adjacent children of the root, and there may be thousands behind the last character.
+    if (units.hides(replica, log.contentOf(replica, from)))
+      tree.seekElement(replica, seqOf(sequence, replica, units.lastOf[replica]!.at));
     if (!tree.nextSpan()) break;
   }
   return found;

@@ -4,25 +4,26 @@ import { type ElementPosition, ElementsAt } from "../sequence/history/elements-a
 import { insertedBefore, type Past, pastOf } from "../sequence/history/time-travel.ts";
 import type { Sequence } from "../sequence/sequence.ts";
 import type { Version } from "../sequence/version.ts";
-import type { Anchor, Attributes } from "./mark.ts";
+import { seqOf } from "./anchors.ts";
+import { type Anchor, type Attributes, ERASED } from "./mark.ts";
 import type { AppliedMark, RichUnits } from "./rich-units.ts";
-import { type FormattedRange, runsOf } from "./runs.ts";
+import { type FormattedRange, type Interval, runsOf } from "./runs.ts";
 
+/** The marks that had been made at a version, including removed ones. */
 export function marksAt(sequence: Sequence, { marks }: RichUnits, { seen }: Past): AppliedMark[] {
   const counts = seen.map((seq, replica) => insertedBefore(sequence, replica, seq));
   return marks.filter(({ replica, at }) => at < counts[replica]!);
 }
 
 /**
- * The formatting of a text, by slots. Character i is in slot 2i + 1, and slot 2i is the gap before it, where other replicas may
- * insert text. Text inserted in a gap goes to the start of the gap or, if the gap contains removed characters with an anchor
- * right after them, after the last such character. Each anchor is therefore clearly to the left or right of new text.
+ * The ranges of the marks that were in effect at a version, in slots. Character i is in slot 2i + 1, and slot 2i is the gap before
+ * it, where other replicas may insert text. Text inserted in a gap goes to the start of the gap or, if the gap contains removed
+ * characters with an anchor right after them, after the last such character. Each anchor is therefore clearly to the left or right
+ * of new text.
  */
-export function formattingOf(
-  { replicas }: Sequence,
-  marks: readonly AppliedMark[],
-  elements: ElementsAt,
-): FormattedRange[] {
+export function slotsOf(sequence: Sequence, units: RichUnits, past: Past, elements: ElementsAt): Interval[] {
+  const { replicas } = sequence;
+  const marks = marksAt(sequence, units, past);
   const position = ({ replica, seq }: ElementId): ElementPosition =>
     elements.of(replicas.find(replica)!, seq);
   /** For each gap, the last removed character that has an anchor right after it. */
@@ -40,12 +41,13 @@ export function formattingOf(
     return 2 * rank + (place <= (lastBorders.get(rank) ?? -1) ? 0 : 1);
   };
   const slots = 2 * elements.count + 1;
-  const intervals = marks.map((mark) => ({
+  const wasInEffect = (mark: AppliedMark): boolean =>
+    units.isInEffect(mark) || !past.removed[mark.replica]!.has(seqOf(sequence, mark.replica, mark.at));
+  return marks.filter(wasInEffect).map((mark) => ({
     from: slotOf(mark.start, 0),
     to: slotOf(mark.end, slots),
     mark,
   }));
-  return runsOf(intervals, 0, slots, replicas);
 }
 
 /** A rich text at a version. */
@@ -62,7 +64,10 @@ export class RichPast {
       const gone = past.removed[replica]!.has(seq) || units.hides(replica, at);
       return !gone && !units.isDropped(replica, at);
     });
-    const slots = formattingOf(sequence, marksAt(sequence, units, past), this.#elements);
+    const intervals = slotsOf(sequence, units, past, this.#elements).filter(
+      ({ mark }) => mark.value !== ERASED,
+    );
+    const slots = runsOf(intervals, 0, 2 * this.#elements.count + 1, sequence.replicas);
     for (const { index, length, attributes } of slots)
       for (let slot = index + 1 - (index % 2); slot < index + length; slot += 2)
         this.#attributes[(slot - 1) / 2] = attributes;

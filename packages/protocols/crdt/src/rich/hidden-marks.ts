@@ -1,4 +1,5 @@
 import { InvalidUpdateError } from "../errors.ts";
+import { eachRemoved } from "../sequence/history/time-travel.ts";
 import { INSERT_LEFT, ROOT } from "../sequence/log.ts";
 import type { Sequence } from "../sequence/sequence.ts";
 import { elementsOf, type RichUnits } from "./rich-units.ts";
@@ -18,6 +19,11 @@ export function hideMarks(sequence: Sequence, units: RichUnits): void {
         sequence.hide(replica, log.seq(run), 1);
       }
   });
+  if (units.hasContentMarks)
+    eachRemoved(sequence, (replica, seq) =>
+      units.removeHidden(replica, log.contentOf(replica, seq), 1, false),
+    );
+  units.newlyRemoved = [];
   for (const applied of units.marks)
     for (const { replica, seq } of elementsOf(applied)) {
       const known = replicas.find(replica);

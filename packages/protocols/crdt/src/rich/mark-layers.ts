@@ -28,12 +28,13 @@ export function layersOf(
   const within = ({ from: start, to: end }: Interval): number[] => [start, end];
   const borders = [from, to, ...intervals.flatMap(within).filter((at) => at > from && at < to)];
   const places = [...new Set(borders)].sort((a, b) => a - b);
+  const ahead = intervals.toSorted((a, b) => b.from - a.from);
+  let covering: Interval[] = [];
   return places.slice(1).map((end, at) => {
     const start = places[at]!;
-    const marks = intervals
-      .filter((one) => one.from <= start && one.to >= end)
-      .map(({ mark }) => mark)
-      .sort((a, b) => compareMarks(a, b, replicas));
+    while (ahead.length > 0 && ahead.at(-1)!.from <= start) covering.push(ahead.pop()!);
+    covering = covering.filter((one) => one.to >= end);
+    const marks = covering.map(({ mark }) => mark).sort((a, b) => compareMarks(a, b, replicas));
     const older = marks.filter((mark) => compareMarks(mark, made, replicas) < 0);
     const top = marks.at(-1);
     return {

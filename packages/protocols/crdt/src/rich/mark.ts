@@ -24,12 +24,14 @@ export interface Anchor {
 /** A formatting change: sets an attribute between two anchors. A null value removes the attribute. */
 export interface Mark {
   readonly name: string;
-  /** Canonical JSON. */
+  /** Canonical JSON, or ERASED. */
   readonly value: string;
   readonly start: Anchor;
   readonly end: Anchor;
   /** Lamport time. If a character has several marks with the same name, the latest wins. */
   readonly time: number;
+  /** Whether the mark stays while it covers no character. Only marks with content say so, and those of version 1 do not. */
+  readonly mayBeEmpty?: boolean | undefined;
 }
 
 const NAME_UNITS_MAX = 128;
@@ -51,6 +53,17 @@ export function checkedRules(marks: Readonly<Record<string, Expand>>): Readonly<
 export const MARK = 0xff;
 
 export const NOTHING: string = canonicalJson(null);
+
+/** Replaces the value of a removed mark. It is no JSON, so no attribute can have it. */
+export const ERASED = "";
+
+/**
+ * Whether a mark's value is content, such as an address or a comment. Only these marks are removed once they format no
+ * character. The others reveal nothing, and still apply to text that is typed concurrently.
+ */
+export function hasContent({ value }: Pick<Mark, "value">): boolean {
+  return value !== NOTHING && value !== "true" && value !== "false";
+}
 
 /** A mark's name without the suffix after a colon. */
 export function kindOf(name: string): string {
@@ -79,12 +92,12 @@ export function toMarks(attributes: Attributes): Map<string, string> {
 }
 
 export const mark: Codec<Mark> = {
-  write(writer, { name, value, start, end, time }) {
+  write(writer, { name, value, start, end, time, mayBeEmpty }) {
     writer.byte(MARK);
     writer.text(name);
     writer.text(value);
-    writeAnchor(writer, start);
-    writeAnchor(writer, end);
+    writeAnchor(writer, start, flags.indexOf(mayBeEmpty));
+    writeAnchor(writer, end, 0);
     writer.uint(time);
   },
   read(reader) {
@@ -92,25 +105,28 @@ export const mark: Codec<Mark> = {
     const name = reader.text();
     if (name.length === 0 || name.length > NAME_UNITS_MAX)
       throw new CorruptBytesError("the name of a mark is too short or too long");
-    const value = canonicalJson(json.read(reader));
-    const [start, end] = [readAnchor(reader), readAnchor(reader)];
+    const value = reader.peek() === 0 ? reader.text() : canonicalJson(json.read(reader));
+    const head = reader.byte();
+    if (head >= 4 * flags.length) throw new CorruptBytesError("an anchor has an unknown kind");
+    const [start, end] = [readAnchor(reader, head % 4), readAnchor(reader, reader.byte())];
     const time = reader.uint();
     if (time === 0 || time > TIME_MAX) throw new CorruptBytesError("a time is out of range");
-    return { name, value, start, end, time };
+    return { name, value, start, end, time, mayBeEmpty: flags[head >> 2] };
   },
 };
 
 const sides = ["before", "after"] as const;
+/** The values of `mayBeEmpty`, which shares a byte with the first anchor. */
+const flags = [undefined, false, true];
 
-function writeAnchor(writer: Writer, { side, element }: Anchor): void {
-  writer.byte(sides.indexOf(side) + (element ? 2 : 0));
+function writeAnchor(writer: Writer, { side, element }: Anchor, flag: number): void {
+  writer.byte(sides.indexOf(side) + (element ? 2 : 0) + 4 * flag);
   if (element === undefined) return;
   writer.text(element.replica);
   writer.uint(element.seq);
 }
 
-function readAnchor(reader: Reader): Anchor {
-  const head = reader.byte();
+function readAnchor(reader: Reader, head: number): Anchor {
   const side = sides[head % 2]!;
   if (head > 3) throw new CorruptBytesError("an anchor has an unknown kind");
   return head < 2 ? { side } : { side, element: { replica: reader.text(), seq: reader.uint() } };

@@ -8,7 +8,7 @@ import { Engine } from "../sequence/engine.ts";
 import type { ChangeEvent } from "../sequence/events/changes.ts";
 import type { Compression, EncodeOptions } from "../sequence/formats/body.ts";
 import { dropRemoved } from "../sequence/history/time-travel.ts";
-import { INSERT_RIGHT, ROOT } from "../sequence/log.ts";
+import { INSERT_RIGHT, REMOVE_FORWARD, ROOT } from "../sequence/log.ts";
 import { type SequenceLimits, sequenceOptions } from "../sequence/options.ts";
 import type { Version } from "../sequence/version.ts";
 import {
@@ -19,7 +19,7 @@ import {
   type TextListener,
   type TextOptions,
 } from "../text/text.ts";
-import { anchorOf, borderAt, rightBefore, rightBehind } from "./anchors.ts";
+import { anchorOf, borderAt, rightBefore, rightBehind, seqOf } from "./anchors.ts";
 import { CurrentFormatting } from "./current-formatting.ts";
 import { type ElementRange, elementRanges, visibleRanges } from "./element-ranges.ts";
 import { RichPast } from "./formatting-at.ts";
@@ -29,6 +29,7 @@ import {
   type Attributes,
   checkedRules,
   type Expand,
+  hasContent,
   kindOf,
   type Mark,
   NOTHING,
@@ -36,8 +37,8 @@ import {
 } from "./mark.ts";
 import { layersOf } from "./mark-layers.ts";
 import { insertedRanges, union } from "./ranges.ts";
-import { RichUnits } from "./rich-units.ts";
-import type { FormattedRange, MarkId } from "./runs.ts";
+import { type AppliedMark, RichUnits } from "./rich-units.ts";
+import type { FormattedRange, Interval } from "./runs.ts";
 
 export interface RichTextOptions extends TextOptions {
   /**
@@ -64,7 +65,8 @@ export interface RichTextEvent extends TextEvent {
  * names are independent (Litt, Lim, Kleppmann and van Hardenberg, "Peritext: A CRDT for Collaborative Rich Text Editing",
  * 2022).
  *
- * A mark is a hidden element of the text's sequence, so it is replicated and encoded like text.
+ * A mark is a hidden element of the text's sequence, so it is replicated and encoded like text. Once it formats no character, its
+ * value is erased like deleted text, unless it is a boolean.
  */
 export interface RichText extends Omit<Text, "onChange" | "encode"> {
   /**
@@ -115,6 +117,8 @@ class EngineRichText extends EngineText implements RichText {
   /** The number of marks that have been reported to listeners. */
   #reportedMarks: number;
   readonly #formatting: CurrentFormatting;
+  /** Whether the current transaction has made an edit, so that it may also remove unused marks. */
+  #isEdited = false;
 
   constructor(engine: Engine, units: RichUnits, options: RichTextOptions & SequenceLimits) {
     super(() => engine, units, options.history);
@@ -123,7 +127,7 @@ class EngineRichText extends EngineText implements RichText {
     if (!options.history) dropRemoved(engine.sequence, units);
     this.#reportedMarks = units.marks.length;
     const snap = (index: number): number => this.snap(index);
-    this.#formatting = new CurrentFormatting(engine.sequence, units, this.changes, snap);
+    this.#formatting = new CurrentFormatting(engine.sequence, units, snap);
     this.changes.complete = (event) => this.#complete(event);
   }
 
@@ -139,11 +143,16 @@ class EngineRichText extends EngineText implements RichText {
   }
 
   override insert(index: number, text: string, attributes?: Attributes): void {
-    if (attributes === undefined) {
-      this.#insertPlain(index, text);
-      return;
-    }
-    const wanted = toMarks(attributes);
+    if (attributes !== undefined) this.#insertFormatted(index, text, toMarks(attributes));
+    else if (!this.#formatting.mayHaveUnused) this.#insertPlain(index, text);
+    else
+      this.transact(() => {
+        this.#insertPlain(index, text);
+        this.#isEdited ||= text !== "";
+      });
+  }
+
+  #insertFormatted(index: number, text: string, wanted: ReadonlyMap<string, string>): void {
     this.transact(() => {
       const at = this.snap(index);
       // Text that continues a mark which grows at its start must not go behind the end of that mark.
@@ -155,6 +164,7 @@ class EngineRichText extends EngineText implements RichText {
         this.#namesBefore(at).some((name) => closing.includes(name));
       if (continues) super.insert(index, text);
       else this.#insertPlain(index, text);
+      this.#isEdited ||= text !== "";
       this.#setFormat(at, text.length, wanted);
     });
   }
@@ -166,6 +176,7 @@ class EngineRichText extends EngineText implements RichText {
       // Undoing the removal inserts the text as new elements, which may be outside the marks of the removed elements.
       if (this.changes.isRecording) this.#recordFormat(this.snap(index), this.snapUp(index + count));
       super.remove(index, count);
+      this.#isEdited = true;
     });
   }
 
@@ -182,11 +193,7 @@ class EngineRichText extends EngineText implements RichText {
     if (length === 0 || wanted.size === 0) return;
     const [from, to] = [this.snap(index), this.snapUp(index + length)];
     this.transact(() => {
-      for (const [name, value] of wanted) {
-        const time = this.content.latest + 1;
-        if (this.changes.isRecording) this.#recordMark(from, to, name, value, time);
-        this.#mark(from, to, name, value, time);
-      }
+      for (const [name, value] of wanted) this.#mark(from, to, name, value, this.content.latest + 1);
     });
   }
 
@@ -203,7 +210,7 @@ class EngineRichText extends EngineText implements RichText {
         // A document expects an undo step in each text that it has edited.
         if (this.changes.isRecording)
           for (const recorder of this.changes.recorders) recorder.addInverse(() => {});
-        this.#append({ name, value, start, end, time: this.content.latest + 1 });
+        this.#append({ name, value, start, end, time: this.content.latest + 1 }, true);
       }
     });
   }
@@ -252,7 +259,8 @@ class EngineRichText extends EngineText implements RichText {
     this.checkRange(index, index);
     const { sequence, self } = this.engine;
     const at = this.snap(index);
-    const any = this.content.borders.isEmpty ? undefined : borderAt(sequence, this.content.borders, at, self);
+    const { borders } = this.content;
+    const any = borders.isEmpty ? undefined : borderAt(sequence, this.content, borders, at, self);
     const border = any && this.#mayEndMark(at) ? any : this.#closingBorder(at);
     if (border === undefined) super.insert(index, text);
     else if (text.length > 0) this.insertBehind(border.replica, border.seq, text);
@@ -263,8 +271,8 @@ class EngineRichText extends EngineText implements RichText {
     const { closingBorders, closingKinds } = this.content;
     if (closingBorders.isEmpty) return undefined;
     const { sequence, self } = this.engine;
-    const border = borderAt(sequence, closingBorders, index, undefined);
-    if (border === undefined || borderAt(sequence, closingBorders, index, self)) return border;
+    const border = borderAt(sequence, this.content, closingBorders, index, undefined);
+    if (border === undefined || borderAt(sequence, this.content, closingBorders, index, self)) return border;
     // The text continues this replica's last insertion. It stays there, unless it would then get the mark.
     return this.#namesBefore(index).some((name) => closingKinds.has(kindOf(name))) ? border : undefined;
   }
@@ -284,21 +292,53 @@ class EngineRichText extends EngineText implements RichText {
     return this.#namesBefore(index).some((name) => this.#expand(name, "true") !== "after");
   }
 
-  #mark(from: number, to: number, name: string, value: string, time: number): void {
+  /** `replaced` are marks below the new one that only an undo step still knows. */
+  #mark(
+    from: number,
+    to: number,
+    name: string,
+    value: string,
+    time: number,
+    replaced: readonly AppliedMark[] = [],
+  ): void {
+    if (this.changes.isRecording) this.#recordMark(from, to, name, value, time, replaced);
     const { sequence } = this.engine;
     const expand = this.#expand(name, value);
     const start: Anchor =
       expand === "before" || expand === "both" ? rightBehind(sequence, from) : rightBefore(sequence, from);
     const end: Anchor =
       expand === "after" || expand === "both" ? rightBefore(sequence, to) : rightBehind(sequence, to);
-    this.#append({ name, value, start, end, time });
+    this.#append({ name, value, start, end, time }, false);
+    this.#isEdited = true;
   }
 
-  #append(mark: Mark): void {
+  /**
+   * Removes the marks with content that format no character, so that all replicas erase their values. This needs an operation,
+   * because a replica cannot know whether concurrent text will arrive within a mark.
+   */
+  #removeUnusedMarks(): void {
+    const { sequence, self } = this.engine;
+    const unused = this.#formatting.takeUnused().filter((mark) => !this.#awaitsText(mark));
+    unused.sort((a, b) => sequence.replicas.compare(a.replica, b.replica) || a.at - b.at);
+    for (const { replica, at } of unused.slice(0, this.engine.admitRemovals(0)))
+      sequence.removeRun(self, 1, REMOVE_FORWARD, replica, seqOf(sequence, replica, at));
+  }
+
+  /** Whether a mark is empty, and `formatBetween` has made it for concurrent text. */
+  #awaitsText(mark: AppliedMark): boolean {
+    const { from, to } = this.#formatting.intervalOf(mark);
+    if (from < to || mark.time === 1) return false;
+    // For a mark of version 1, the only sign is that its anchors do not follow its rule.
+    const [growsLeft, growsRight] = [mark.start.side === "after", mark.end.side === "before"];
+    const expand = growsLeft ? (growsRight ? "both" : "before") : growsRight ? "after" : "none";
+    return mark.mayBeEmpty ?? (expand !== "none" && expand !== this.#expand(mark.name, mark.value));
+  }
+
+  #append(mark: Mark, mayBeEmpty: boolean): void {
     const { sequence, self } = this.engine;
     if (mark.time > TIME_MAX) throw new InvalidArgumentError("The text has too many formatting changes.");
     this.engine.admitInsertions(1);
-    this.content.appendMark(self, mark);
+    this.content.appendMark(self, hasContent(mark) ? { ...mark, mayBeEmpty } : mark);
     sequence.insertUnder(self, 1, INSERT_RIGHT, ROOT, 0, true);
   }
 
@@ -313,15 +353,21 @@ class EngineRichText extends EngineText implements RichText {
 
   /** Adds the formatting of inserted text and the effect of new marks to an event. */
   #complete({ origin, steps }: ChangeEvent<string>): RichTextEvent | undefined {
-    const { marks } = this.content;
-    const reported = this.#reportedMarks;
+    const { marks, newlyRemoved, hasContentMarks } = this.content;
+    const [reported, removedByOthers] = [this.#reportedMarks, newlyRemoved.length];
     this.#reportedMarks = marks.length;
-    if (!this.changes.hasListeners || (steps.length === 0 && reported === marks.length)) return undefined;
+    if (this.#isEdited && hasContentMarks) this.#removeUnusedMarks();
+    this.#isEdited = false;
+    if (newlyRemoved.length > 0) this.content.newlyRemoved = [];
+    if (!this.changes.hasListeners) return undefined;
     const touched = insertedRanges(steps);
-    for (const applied of marks.slice(reported)) {
-      const [from, to] = this.#formatting.rangeOf(applied);
+    // Text that was typed concurrently into a removed mark loses it.
+    const removed = newlyRemoved.slice(0, removedByOthers).map((index) => marks[index]!);
+    for (const applied of [...marks.slice(reported), ...removed]) {
+      const { from, to } = this.#formatting.intervalOf(applied);
       if (from < to) touched.push([from, to]);
     }
+    if (steps.length + touched.length === 0 && reported === marks.length) return undefined;
     const formatted: FormattedRange[] = [];
     for (const [from, to] of touched.length > 1 ? union(touched) : touched)
       for (const range of this.#formatting.ranges(from, to)) {
@@ -343,24 +389,39 @@ class EngineRichText extends EngineText implements RichText {
       });
   }
 
-  #formatted(
-    from: number,
-    to: number,
-  ): { readonly elements: readonly ElementRange[]; readonly attributes: Attributes }[] {
-    return this.#formatting.ranges(from, to).map(({ index, length, attributes }) => ({
-      elements: elementRanges(this.engine.sequence, index, index + length),
-      attributes,
+  #formatted(from: number, to: number): (FormattedRange & { readonly elements: readonly ElementRange[] })[] {
+    return this.#formatting.ranges(from, to).map((run) => ({
+      ...run,
+      elements: elementRanges(this.engine.sequence, run.index, run.index + run.length),
     }));
   }
 
-  /** Records the inverse of a mark that is about to be added. */
-  #recordMark(from: number, to: number, name: string, value: string, time: number): void {
-    const before = this.#formatted(from, to);
+  /** Records the inverse of a mark that is about to be added. The step keeps the values below it, because they may be erased. */
+  #recordMark(
+    from: number,
+    to: number,
+    name: string,
+    value: string,
+    time: number,
+    replaced: readonly AppliedMark[],
+  ): void {
     const { self } = this.engine;
-    const made = { time, replica: self, at: this.content.count(self) };
+    const { marks } = this.content;
+    const id = { time, replica: self, at: this.content.count(self) };
+    const position = marks.length;
+    const before = this.#formatted(from, to).map(({ index, length, elements, attributes }) => {
+      const stack = this.content.hasContentMarks
+        ? this.#formatting.stack(name, index, index + length, id)
+        : [];
+      return {
+        elements,
+        attributes,
+        below: [...replaced, ...stack.map(({ mark }) => mark).filter(hasContent)],
+      };
+    });
     for (const recorder of this.changes.recorders)
       recorder.addInverse((replacementOf) => {
-        for (const { elements, attributes } of before)
+        for (const { elements, attributes, below } of before)
           for (const range of elements) {
             const visible = (which: "replacements" | "originals"): [index: number, length: number][] =>
               visibleRanges(this.engine.sequence, range, replacementOf, which);
@@ -368,7 +429,7 @@ class EngineRichText extends EngineText implements RichText {
             for (const [index, length] of visible("replacements"))
               this.#setFormat(index, length, toMarks(attributes), [name]);
             for (const [index, length] of visible("originals"))
-              this.#revert(index, index + length, name, value, made);
+              this.#revert(index, index + length, { ...marks[position]!, value }, below);
           }
       });
   }
@@ -377,16 +438,18 @@ class EngineRichText extends EngineText implements RichText {
    * Undoes a mark, so that the value below the mark is in effect again. If another replica has set a later value, that value
    * stays. The undo is then recorded below the later value, and takes effect if the later value is undone, too.
    */
-  #revert(from: number, to: number, name: string, value: string, made: MarkId): void {
-    const { replicas } = this.engine.sequence;
-    const named = this.#formatting.marks(from, to).filter(({ mark }) => mark.name === name);
-    for (const layer of layersOf(named, from, to, made, replicas)) {
+  #revert(from: number, to: number, made: AppliedMark, below: readonly AppliedMark[]): void {
+    const { name, value, time } = made;
+    const removed = below.filter((mark) => !this.content.isInEffect(mark));
+    const stack: Interval[] = [
+      ...this.#formatting.stack(name, from, to, made),
+      ...removed.map((mark) => this.#formatting.intervalOf(mark)),
+    ];
+    for (const layer of layersOf(stack, from, to, made, this.engine.sequence.replicas)) {
       const isCovered =
         layer.top !== undefined && layer.top.replica !== made.replica && layer.value !== value;
-      if (isCovered) {
-        if (this.changes.isRecording) this.#recordMark(layer.from, layer.to, name, layer.beneath, made.time);
-        this.#mark(layer.from, layer.to, name, layer.beneath, made.time);
-      } else if (layer.value !== layer.beneath)
+      if (isCovered) this.#mark(layer.from, layer.to, name, layer.beneath, time, [made]);
+      else if (layer.value !== layer.beneath)
         this.format(layer.from, layer.to - layer.from, { [name]: JSON.parse(layer.beneath) });
     }
   }

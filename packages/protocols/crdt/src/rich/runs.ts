@@ -1,4 +1,4 @@
-import { getOrCreate } from "../collections.ts";
+import { firstIndex, getOrCreate } from "../collections.ts";
 import type { Replicas } from "../sequence/replicas.ts";
 import { type Attributes, NOTHING } from "./mark.ts";
 import type { AppliedMark } from "./rich-units.ts";
@@ -37,23 +37,13 @@ export function runsOf(
   replicas: Replicas,
 ): FormattedRange[] {
   if (intervals.length === 0 && from < to) return [{ index: from, length: to - from, attributes: {} }];
-  const edges: Edge[] = [];
-  for (const { from: start, to: end, mark } of intervals) {
-    if (Math.max(start, from) >= Math.min(end, to)) continue;
-    edges.push({ at: Math.max(start, from), begins: true, mark }, { at: end, begins: false, mark });
-  }
-  edges.sort((a, b) => a.at - b.at);
-  const covering = new Map<string, AppliedMark[]>();
+  const values = new Map<string, string>();
   const runs: FormattedRange[] = [];
   let written: string | undefined;
   let at = from;
   const runTo = (end: number): void => {
     if (end <= at) return;
-    const winners = [...covering]
-      .flatMap(([name, marks]) =>
-        (marks.at(-1)?.value ?? NOTHING) === NOTHING ? [] : [[name, marks.at(-1)!.value] as const],
-      )
-      .sort(([a], [b]) => (a < b ? -1 : 1));
+    const winners = [...values].sort(([a], [b]) => (a < b ? -1 : 1));
     const now = JSON.stringify(winners);
     const last = runs.at(-1);
     if (last && now === written) runs[runs.length - 1] = { ...last, length: last.length + end - at };
@@ -64,17 +54,38 @@ export function runsOf(
     written = now;
     at = end;
   };
-  for (const { at: edge, begins, mark } of edges) {
-    if (edge >= to) break;
+  eachWinner(intervals, from, to, replicas, (edge, name, winner) => {
     runTo(edge);
-    const marks = getOrCreate(covering, mark.name, () => []);
-    if (begins) {
-      const place = marks.findLastIndex((other) => compareMarks(other, mark, replicas) < 0);
-      marks.splice(place + 1, 0, mark);
-    } else marks.splice(marks.indexOf(mark), 1);
-  }
+    if (winner === undefined || winner.value === NOTHING) values.delete(name);
+    else values.set(name, winner.value);
+  });
   runTo(to);
   return runs;
+}
+
+/** Visits the ends of the marks in `[from, to)` in order, each with the mark of its name that wins from there on. */
+export function eachWinner(
+  intervals: readonly Interval[],
+  from: number,
+  to: number,
+  replicas: Replicas,
+  visit: (at: number, name: string, winner: AppliedMark | undefined) => void,
+): void {
+  const edges: Edge[] = [];
+  for (const { from: start, to: end, mark } of intervals) {
+    if (Math.max(start, from) >= Math.min(end, to)) continue;
+    edges.push({ at: Math.max(start, from), begins: true, mark }, { at: end, begins: false, mark });
+  }
+  edges.sort((a, b) => a.at - b.at);
+  const covering = new Map<string, AppliedMark[]>();
+  for (const { at, begins, mark } of edges) {
+    if (at >= to) break;
+    const marks = getOrCreate(covering, mark.name, () => []);
+    const place = firstIndex(0, marks.length, (one) => compareMarks(marks[one]!, mark, replicas) >= 0);
+    if (begins) marks.splice(place, 0, mark);
+    else marks.splice(place, 1);
+    visit(at, mark.name, marks.at(-1));
+  }
 }
 
 /** The order in which marks win: the later mark wins; at equal times, the mark by the replica with the higher id. */

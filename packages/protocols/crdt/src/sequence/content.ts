@@ -35,6 +35,9 @@ export interface Content {
   /** The length of the run that starts at `at`, in which the entries are all erased or all present; at most `count`. */
   runLength(replica: number, at: number, count: number): number;
   isDropped(replica: number, at: number): boolean;
+  /** Whether the value of an entry was erased, although the rest of the entry is kept. */
+  lacksValue?(replica: number, at: number): boolean;
+  lacksValueStaged?(at: number): boolean;
   /** Erases the content of `count` elements. */
   drop(replica: number, at: number, count: number): void;
   /** Decodes the content of elements that already exist, for documents without history. */

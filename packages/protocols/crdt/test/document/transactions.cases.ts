@@ -36,14 +36,15 @@ for (const forgets of [false, true])
   });
 
 for (const name of ["title", "body"])
-  test(`events of the ${name} are complete during and after a transaction with an undo`, (t) => {
+  test(`events of the ${name} are complete after a transaction has refused an undo`, (t) => {
     const ann = open("ann");
     const [text, undo, shown] = [ann.root[name], ann.trackUndo(), []];
     ann.onChange(({ changes }) => {
       for (const { index, removed, inserted } of changes[0].steps) shown.splice(index, removed, ...inserted);
     });
     for (const letter of "abc") text.insert(0, letter);
-    ann.transact(() => undo.undo() && undo.undo());
+    t.throws(() => ann.transact(() => undo.undo()), { code: "CRDT_INVALID_ARGUMENT" });
+    t.true(undo.undo() && undo.undo());
     t.deepEqual(shown, ["a"]);
     ann.transact(() => {
       for (const letter of "de") text.insert(0, letter);

@@ -238,13 +238,14 @@ export class Writing extends UndoSteps<Step> {
   #record(edited: readonly SequencePart[], changes: readonly Deltas[], inverses: Step["inverses"]): void {
     const sequences = new Set<SequencePart>();
     for (const part of edited) {
+      // A rich text removes its unused marks at the end of the transaction.
+      if (part.isCollecting) part.changes.end("local");
       const before = part.editedFrom;
       part.editedFrom = -1;
       const size = part.next(this.replica) - before;
       if (size > 0) this.history().addPartOperations(this.replica, part.key, before, size);
       // A text adds a redo step for each undo, even if the undo changed nothing, so the document must add one, too.
       if (this.stepsMax > 0 && (size > 0 || this.mode !== "edit")) sequences.add(part);
-      if (part.isCollecting) part.changes.end("local");
       if (part.isFilling) this.events.filled(part);
       part.isFilling = part.isCollecting = false;
     }

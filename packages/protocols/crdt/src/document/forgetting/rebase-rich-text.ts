@@ -1,28 +1,27 @@
-import { canonicalJson } from "../../kernel/codec.ts";
-import { formattingOf, marksAt } from "../../rich/formatting-at.ts";
-import type { Anchor, Mark } from "../../rich/mark.ts";
+import { seqOf } from "../../rich/anchors.ts";
+import { marksAt, slotsOf } from "../../rich/formatting-at.ts";
+import { type Anchor, hasContent, type Mark, NOTHING } from "../../rich/mark.ts";
 import type { AppliedMark, RichUnits } from "../../rich/rich-units.ts";
+import { eachWinner, type Interval } from "../../rich/runs.ts";
 import type { ElementId } from "../../sequence/content.ts";
 import type { ElementPosition } from "../../sequence/history/elements-at.ts";
+import type { Replicas } from "../../sequence/replicas.ts";
 import { BASE } from "../version.ts";
 import { type Parent, Rebase, underRoot } from "./rebase.ts";
-
-/** A range of slots with one attribute. */
-interface AttributeRange {
-  readonly name: string;
-  readonly value: string;
-  readonly from: number;
-  readonly to: number;
-}
 
 /**
  * Rebases a rich text. Of the earlier marks, only the resulting formatting is kept, as marks by replica `~`. For each name,
  * there is one mark per range of slots (including gaps) with equal values. Later marks win over the kept marks, because their
  * writers had seen the earlier marks. An empty text keeps no formatting.
+ *
+ * A mark with content is neither joined nor split. A later operation may remove it, and a replica that has this operation no
+ * longer knows the value.
  */
 export class RichTextRebase extends Rebase {
   /** The time of the latest discarded mark. */
   #latest = 0;
+  /** The sequence numbers in the base of the marks with content, by their old replica and sequence number. */
+  readonly #kept = new Map<string, number>();
 
   get #units(): RichUnits {
     return this.old.content as RichUnits;
@@ -34,7 +33,15 @@ export class RichTextRebase extends Rebase {
     const marks = marksAt(sequence, this.#units, this.past);
     this.#latest = marks.reduce((latest, { time }) => Math.max(latest, time), 0);
     if (elements.count === 0) return;
-    for (const { name, value, from, to } of attributeRanges(formattingOf(sequence, marks, elements)))
+    const ranges = winningRanges(
+      slotsOf(sequence, this.#units, this.past, elements),
+      2 * elements.count + 1,
+      sequence.replicas,
+    );
+    for (const { mark, from, to } of keptRanges(ranges, this.isLegacy)) {
+      const { name, value, replica, at } = mark;
+      if (hasContent(mark))
+        this.#kept.set(`${replica} ${seqOf(sequence, replica, at)}`, this.fresh.sequence.log.next(this.base));
       this.#put(this.base, {
         name,
         value,
@@ -42,6 +49,11 @@ export class RichTextRebase extends Rebase {
         end: to % 2 === 0 ? behind(to / 2 - 1) : to > 2 * elements.count ? nowhere : before((to - 1) / 2),
         time: 1,
       });
+    }
+  }
+
+  protected override rankOf(replica: number, seq: number): number | undefined {
+    return this.#kept.get(`${replica} ${seq}`) ?? super.rankOf(replica, seq);
   }
 
   protected override copy(author: number, size: number, parent: Parent, replica: number, at: number): void {
@@ -50,13 +62,14 @@ export class RichTextRebase extends Rebase {
     else this.#put(author, this.#rebased(mark));
   }
 
-  #rebased({ name, value, start, end, time }: AppliedMark): Mark {
+  #rebased({ name, value, start, end, time, mayBeEmpty }: AppliedMark): Mark {
     return {
       name,
       value,
       start: this.#anchor(start, end, false),
       end: this.#anchor(end, start, true),
       time: Math.max(1, time - this.#latest) + 1,
+      mayBeEmpty,
     };
   }
 
@@ -92,23 +105,45 @@ function behind(rank: number): Anchor {
   return rank < 0 ? { side: "after" } : { side: "after", element: { replica: BASE, seq: rank } };
 }
 
-/** For each name, the ranges of slots with equal values. The order is the same on all replicas. */
-function attributeRanges(
-  ranges: readonly { readonly index: number; readonly length: number; readonly attributes: object }[],
-): AttributeRange[] {
-  const open = new Map<string, AttributeRange>();
-  const all: AttributeRange[] = [];
-  const close = (range: AttributeRange, to: number): void => {
-    all.push({ ...range, to });
-    open.delete(range.name);
+/** The ranges of slots in which each mark wins. The order is the same on all replicas. */
+function winningRanges(intervals: readonly Interval[], slots: number, replicas: Replicas): Interval[] {
+  const open = new Map<string, { readonly from: number; readonly mark: AppliedMark }>();
+  const all: Interval[] = [];
+  const change = (at: number, name: string, mark?: AppliedMark): void => {
+    const last = open.get(name);
+    if (last && last.from < at) all.push({ ...last, to: at });
+    if (mark) open.set(name, { from: at, mark });
+    else open.delete(name);
   };
-  for (const { index, length, attributes } of ranges) {
-    const values = new Map(Object.entries(attributes).map(([name, value]) => [name, canonicalJson(value)]));
-    for (const range of [...open.values()]) if (values.get(range.name) !== range.value) close(range, index);
-    for (const [name, value] of values)
-      if (!open.has(name)) open.set(name, { name, value, from: index, to: index + length });
+  eachWinner(intervals, 0, slots, replicas, change);
+  for (const name of open.keys()) change(slots, name);
+  return all.sort((a, b) => a.from - b.from || (a.mark.name < b.mark.name ? -1 : 1));
+}
+
+/**
+ * Joins the ranges of each mark with content, and adjacent ranges with equal values of other marks. A range within a joined one
+ * comes later, and therefore wins. Version 1 treated all marks as if they had no content.
+ */
+function keptRanges(ranges: readonly Interval[], isLegacy: boolean): Interval[] {
+  const ends = new Map(ranges.map(({ mark, to }) => [mark, to]));
+  const kept: { readonly from: number; to: number; readonly mark: AppliedMark }[] = [];
+  const lastByName = new Map<string, (typeof kept)[number]>();
+  /** For each name, where its marks with content end so far. Only before that does a removed attribute need a mark. */
+  const reach = new Map<string, number>();
+  for (const { mark, from, to } of ranges) {
+    const last = lastByName.get(mark.name);
+    const reached = reach.get(mark.name) ?? 0;
+    if (hasContent(mark) && !isLegacy) {
+      const end = ends.get(mark);
+      if (end === undefined) continue;
+      ends.delete(mark);
+      kept.push({ mark, from, to: end });
+      reach.set(mark.name, Math.max(reached, end));
+    } else if (last?.to === from && last.mark.value === mark.value) last.to = to;
+    else if (mark.value !== NOTHING || from < reached) {
+      kept.push({ mark, from, to });
+      lastByName.set(mark.name, kept.at(-1)!);
+    }
   }
-  const end = ranges.reduce((last, { index, length }) => Math.max(last, index + length), 0);
-  for (const range of [...open.values()]) close(range, end);
-  return all.sort((a, b) => a.from - b.from || (a.name < b.name ? -1 : 1));
+  return kept;
 }

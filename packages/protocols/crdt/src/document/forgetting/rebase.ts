@@ -47,6 +47,9 @@ export class Rebase {
   /** The elements of the old sequence at the version. */
   protected elements!: ElementsAt;
 
+  /** Whether version 1 has begun the epoch, so that the base must equal the one that it has built. */
+  isLegacy = false;
+
   /** `at` contains the number of operations in the old sequence for each replica id. */
   constructor(old: Engine, at: Version, fresh: Engine) {
     this.old = old;

@@ -38,8 +38,6 @@ const NONE: readonly never[] = Object.freeze([]);
 
 /** Collects steps and joins adjacent ones. */
 export class Steps<Inserted extends Joinable> {
-  /** Called for each step immediately. */
-  onStep: ((index: number, removed: number, inserted: number) => void) | undefined;
   readonly #nothing: Inserted;
   readonly #join: (first: Inserted, second: Inserted) => Inserted;
   #steps: Step<Inserted>[] = [];
@@ -50,7 +48,6 @@ export class Steps<Inserted extends Joinable> {
   }
 
   inserted(index: number, inserted: Inserted): void {
-    this.onStep?.(index, 0, inserted.length);
     const last = this.#steps[this.#steps.length - 1];
     if (last !== undefined && index === last.index + last.inserted.length)
       this.#replaceLast({ ...last, inserted: this.#join(last.inserted, inserted) });
@@ -58,7 +55,6 @@ export class Steps<Inserted extends Joinable> {
   }
 
   removed(index: number, count: number): void {
-    this.onStep?.(index, count, 0);
     const last = this.#steps[this.#steps.length - 1];
     if (last !== undefined && last.inserted.length === 0 && index === last.index)
       this.#replaceLast({ ...last, removed: last.removed + count });
@@ -84,8 +80,6 @@ export class Changes<Inserted extends Joinable> {
   complete: ((event: ChangeEvent<Inserted>) => ChangeEvent<Inserted> | undefined) | undefined;
   readonly recorders: Set<Recorder<Inserted>> = new Set();
   readonly steps: Steps<Inserted>;
-  /** Incremented whenever the first listener is added. Earlier steps were not reported, so caches must be rebuilt. */
-  listeningPeriods = 0;
   readonly #interestChanged: () => void;
   readonly #listeners = new Listeners<ChangeEvent<Inserted>>();
   #depth = 0;
@@ -116,7 +110,6 @@ export class Changes<Inserted extends Joinable> {
   }
 
   listen(listener: ChangeListener<Inserted>): () => void {
-    if (!this.hasListeners) this.listeningPeriods++;
     const stop = this.#listeners.add(listener);
     this.#interestChanged();
     return () => {

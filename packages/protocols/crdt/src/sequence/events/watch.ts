@@ -8,6 +8,10 @@ export interface ShownContent<Inserted extends Joinable> extends Content {
   join(first: Inserted, second: Inserted): Inserted;
   /** The content of entries `[from, to)`. */
   read(replica: number, from: number, to: number): Inserted;
+  /** Called for each visible change. It must not move the cursor of the sequence. */
+  readonly onStep?: ((index: number, removed: number, inserted: number) => void) | undefined;
+  /** Called when an operation removes entries that were not visible. */
+  removeHidden?(replica: number, at: number, count: number, erases: boolean): void;
 }
 
 /**
@@ -30,7 +34,7 @@ export function watch<Inserted extends Joinable>(
     // The observer captures these values. An open edit is still applied with the previous observer.
     const { hasListeners } = changes;
     const recorded = recorders.size > 0;
-    if (!hasListeners && history && !recorded) {
+    if (!hasListeners && history && !recorded && content.plain) {
       sequence.observer = undefined;
       return;
     }
@@ -38,6 +42,7 @@ export function watch<Inserted extends Joinable>(
       inserted(replica, seq, size) {
         if (recorded && changes.isRecording)
           for (const recorder of recorders) recorder.inserted(replica, seq, size);
+        content.onStep?.(tree.index() - size, 0, size);
         if (hasListeners) steps.inserted(tree.index() - size, read(replica, seq, size));
       },
       removing(replica, seq, size) {
@@ -45,8 +50,12 @@ export function watch<Inserted extends Joinable>(
           const removed = read(replica, seq, size);
           for (const recorder of recorders) recorder.removing(replica, seq, size, removed);
         }
+        content.onStep?.(tree.index(), size, 0);
         if (hasListeners) steps.removed(tree.index(), size);
         if (!history) content.drop(replica, log.contentOf(replica, seq), size);
+      },
+      removingHidden(replica, seq, size) {
+        content.removeHidden?.(replica, log.contentOf(replica, seq), size, !history);
       },
     };
   }

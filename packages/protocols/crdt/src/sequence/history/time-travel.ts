@@ -106,7 +106,8 @@ export function isErasedSince(sequence: Sequence, content: Content, version: Ver
   let isErased = false;
   eachRemoved(sequence, (replica, seq) => {
     if (isErased || seq >= seen[replica]! || removed[replica]!.has(seq)) return;
-    isErased = content.isDropped(replica, sequence.log.contentOf(replica, seq));
+    const at = sequence.log.contentOf(replica, seq);
+    isErased = content.isDropped(replica, at) || content.lacksValue?.(replica, at) === true;
   });
   return isErased;
 }

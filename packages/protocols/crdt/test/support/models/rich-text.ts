@@ -16,11 +16,14 @@ interface MarkOperation {
   readonly time: readonly [count: number, replica: string, counter: number];
 }
 
-type Operation = { readonly do: "edit"; readonly edit: FugueOperation } | MarkOperation;
+type Operation =
+  | { readonly do: "edit"; readonly edit: FugueOperation }
+  | MarkOperation
+  | { readonly do: "unmark"; readonly mark: MarkOperation };
 
 /**
  * Peritext as published: all marks ever made, evaluated for every character. Anchors are positions among all
- * elements, including removed ones.
+ * elements, including removed ones. In addition, each edit removes the marks with a string that format no character.
  */
 export class RichTextModel {
   readonly replica: string;
@@ -36,23 +39,39 @@ export class RichTextModel {
 
   /** Every character with its formatting. */
   characters(): { insert: string; attributes: Record<string, unknown> }[] {
+    return this.#winners().map(({ insert, winners }) => ({
+      insert,
+      attributes: Object.fromEntries(
+        winners.flatMap(({ name, value }) => (value === null ? [] : [[name, value]])),
+      ),
+    }));
+  }
+
+  #removeUnused(): void {
+    const used = new Set(this.#winners().flatMap(({ winners }) => winners));
+    for (const mark of this.#marksInEffect())
+      if (typeof mark.value === "string" && !used.has(mark)) this.operations.push({ do: "unmark", mark });
+  }
+
+  #marksInEffect(): MarkOperation[] {
+    const removed = new Set(this.operations.map((operation) => operation.do === "unmark" && operation.mark));
+    return this.#marks().filter((mark) => !removed.has(mark));
+  }
+
+  #winners(): { insert: string; winners: MarkOperation[] }[] {
     const elements = this.#fugue.elements();
     const place = ({ side, id }: Border, without: number): number =>
       id === undefined
         ? without
         : elements.findIndex((element) => element.id === id) + (side === "after" ? 0.5 : -0.5);
-    const marks = this.#marks()
-      .map((mark) => ({ ...mark, from: place(mark.start, -1), to: place(mark.end, elements.length) }))
-      .sort((a, b) => compareTimes(a.time, b.time));
+    const marks = this.#marksInEffect()
+      .map((mark) => ({ mark, from: place(mark.start, -1), to: place(mark.end, elements.length) }))
+      .sort((a, b) => compareTimes(a.mark.time, b.mark.time));
     return elements.flatMap(({ value }, at) => {
       if (value === undefined) return [];
-      const attributes: Record<string, unknown> = {};
-      for (const mark of marks)
-        if (mark.from < at && at < mark.to) {
-          if (mark.value === null) delete attributes[mark.name];
-          else attributes[mark.name] = mark.value;
-        }
-      return [{ insert: value, attributes }];
+      const winners = new Map<string, MarkOperation>();
+      for (const { mark, from, to } of marks) if (from < at && at < to) winners.set(mark.name, mark);
+      return [{ insert: value, winners: [...winners.values()] }];
     });
   }
 
@@ -72,10 +91,12 @@ export class RichTextModel {
       this.operations.push({ do: "edit", edit });
       left = edit.id;
     }
+    this.#removeUnused();
   }
 
   remove(index: number, count: number): void {
     for (let i = 0; i < count; i++) this.operations.push({ do: "edit", edit: this.#fugue.remove(index) });
+    this.#removeUnused();
   }
 
   format(from: number, to: number, name: string, value: unknown): void {
@@ -93,12 +114,14 @@ export class RichTextModel {
     const at = this.#fugue.insertHidden();
     const time = [count, this.replica, at.counter] as const;
     this.operations.push({ do: "mark", at, name, value, start, end, time });
+    this.#removeUnused();
   }
 
   sync(from: RichTextModel): void {
     for (const operation of from.operations) {
       if (this.operations.includes(operation)) continue;
-      this.#fugue.apply(operation.do === "mark" ? operation.at : operation.edit);
+      if (operation.do !== "unmark")
+        this.#fugue.apply(operation.do === "mark" ? operation.at : operation.edit);
       this.operations.push(operation);
     }
   }
