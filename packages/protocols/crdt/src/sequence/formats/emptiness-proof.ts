@@ -87,8 +87,8 @@ export class EmptinessProof {
       this.#find(ids.indexOf(replica), seq) !== undefined;
     let isErased = true;
     let left = 0;
-    for (const { size, segment } of this.#insertions)
-      for (let rest = size; rest > 0;) {
+    for (const insertion of this.#insertions)
+      for (let rest = insertion.size; rest > 0;) {
         if (left === 0) {
           isErased = !isErased;
           left = stretches.uint();
@@ -99,14 +99,29 @@ export class EmptinessProof {
         left -= piece;
         rest -= piece;
         if (isErased) continue;
-        if (!(segment.isHidden ? allowsMarks : allowsRemoved)) return false;
         content.unstage(0);
         const at = content.stage(body, piece);
         const references = content.references(at, piece);
-        if (content.hidesStaged(at) !== segment.isHidden) return false;
-        if (segment.isHidden ? !references.every(exists) : references.length > 0) return false;
+        const { isHidden } = insertion.segment;
+        if (!content.hidesStaged(at)) {
+          if (isHidden || !allowsRemoved || references.length > 0) return false;
+        } else if (!allowsMarks || !references.every(exists)) return false;
+        else if (!isHidden) {
+          const mayStay = allowsRemoved || content.lacksValueStaged?.(at);
+          if (!mayStay || !content.removableStaged(at) || !this.#isAlone(insertion)) return false;
+        }
       }
     return left + stretches.left === 0;
+  }
+
+  /** Whether an insertion is a single child of the root that no other element continues, as a removed mark must be. */
+  #isAlone({ writer, seq, size, segment }: Insertion): boolean {
+    return (
+      size === 1 &&
+      segment.writer === writer &&
+      segment.seq === seq &&
+      this.#find(writer, seq + 1) !== segment
+    );
   }
 
   #readHidden(body: Reader): boolean {
