@@ -12,11 +12,15 @@ export interface Epoch {
 
 export const FIRST_EPOCH: Epoch = { number: 0, mark: 0, base: new Map() };
 
-/** The epoch that begins when history before version `base` is discarded. */
-export function epochAfter(epoch: Epoch, base: Version): Epoch {
+/**
+ * The epoch that begins when history before version `base` is discarded. Version 1 kept other marks of rich texts, so its epochs
+ * have another digest.
+ */
+export function epochAfter(epoch: Epoch, base: Version, isLegacy = false): Epoch {
   const writer = new Writer();
   writer.uint(epoch.mark);
   writeVersion(writer, base);
+  if (!isLegacy) writer.byte(2);
   const sealed = writer.sealed();
   const mark = new DataView(sealed.buffer, sealed.byteOffset).getUint32(sealed.length - 4);
   return { number: epoch.number + 1, mark, base };

@@ -164,7 +164,10 @@ function missingDependency(state: DocumentState, update: Update): MissingCause |
   const isNext = number > epoch.number;
   if (isNext && (!update.withBase || number > epoch.number + 1))
     return { replica: BASE, from: epoch.number, to: number };
-  if (number >= epoch.number && mark !== (isNext ? epochAfter(epoch, base) : epoch).mark)
+  if (
+    number >= epoch.number &&
+    mark !== (isNext ? epochAfter(epoch, base, isLegacyEpoch(state, update)) : epoch).mark
+  )
     throw new HistoryForgottenError("The sender of the update discarded history at another version.");
   if (isNext)
     for (const [replica, to] of base) {
@@ -178,5 +181,12 @@ function missingDependency(state: DocumentState, update: Update): MissingCause |
 function validated(state: DocumentState, update: Update): Checked {
   const { number, base } = update.epoch;
   const checked = (): Checked => check(state, update, replicasMaxOf(state));
-  return number === state.epoch.number ? checked() : beginEpoch(state, base, checked);
+  return number === state.epoch.number
+    ? checked()
+    : beginEpoch(state, base, checked, isLegacyEpoch(state, update));
+}
+
+/** Whether version 1 has begun the next epoch. */
+function isLegacyEpoch({ epoch }: DocumentState, { epoch: { mark, base } }: Update): boolean {
+  return mark === epochAfter(epoch, base, true).mark;
 }

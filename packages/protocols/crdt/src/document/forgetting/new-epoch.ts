@@ -13,10 +13,10 @@ import { rebaseSteps } from "./rebase-steps.ts";
  * Discards tombstones and history before a version, and starts the next epoch at that version. Then calls `check`, and restores
  * the previous state if `check` throws. Operations after the version may get another effect, which the next event reports.
  */
-export function beginEpoch<T>(state: DocumentState, base: Version, check: () => T): T {
+export function beginEpoch<T>(state: DocumentState, base: Version, check: () => T, isLegacy = false): T {
   const { contents, history, epoch } = state;
   const sequences = new Map(contents.sequences);
-  const changed = rebaseAll(state, base);
+  const changed = rebaseAll(state, base, isLegacy);
   // `check` may create parts, which are not in the document yet and must stay observed.
   state.events.unfollowOthers();
   try {
@@ -51,7 +51,11 @@ export function beginEpochForAll(state: DocumentState, base: Version): void {
  * Replaces all texts and lists with copies that lack the discarded history, and starts a new history. If there are listeners,
  * returns the copies that differ.
  */
-function rebaseAll(state: DocumentState, seen: Version): Map<SequencePart, Step<Joinable>[]> {
+function rebaseAll(
+  state: DocumentState,
+  seen: Version,
+  isLegacy: boolean,
+): Map<SequencePart, Step<Joinable>[]> {
   const { contents, history, epoch } = state;
   const firsts = history.firstSeqs(seen);
   const rebased = new Map<string, SequencePart>();
@@ -59,7 +63,7 @@ function rebaseAll(state: DocumentState, seen: Version): Map<SequencePart, Step<
   const options = sequenceOptionsOf(state.options);
   for (const [key, old] of contents.sequences) {
     const part = emptyPart(old.entry, options);
-    const done = rebase(old, new Map([...old.engine.version(), ...(firsts.get(key) ?? [])]), part);
+    const done = rebase(old, new Map([...old.engine.version(), ...(firsts.get(key) ?? [])]), part, isLegacy);
     if (part.hasHistory) rebased.set(key, part);
     if (!state.events.hasListeners || !firsts.has(key)) continue;
     const steps = rebaseSteps(old, part, done.outcomes(), state.replica);
@@ -76,7 +80,7 @@ function rebaseAll(state: DocumentState, seen: Version): Map<SequencePart, Step<
       later.map((run) => (run.part === undefined ? run : { ...run, seq: run.seq - first(run.part) })),
     );
   }
-  state.epoch = epochAfter(epoch, seen);
+  state.epoch = epochAfter(epoch, seen, isLegacy);
   state.history = fresh;
   contents.replaceSequences(rebased);
   return changed;
@@ -106,8 +110,9 @@ function discardsMoves({ members }: DocumentState): boolean {
 }
 
 /** Fills an empty part with the content that `old` had at a version, followed by all later operations. */
-function rebase(old: SequencePart, at: Version, fresh: SequencePart): Rebase {
+function rebase(old: SequencePart, at: Version, fresh: SequencePart, isLegacy: boolean): Rebase {
   const rebasing = new (kindOf(old.schema).Rebase)(old.engine, at, fresh.engine) as Rebase;
+  rebasing.isLegacy = isLegacy;
   rebasing.run();
   // Listeners get only the difference from `old`.
   fresh.changes.flush("remote");
