@@ -7,3 +7,4 @@ import "./document/sizes.cases.ts";
 import "./document/small-operations.cases.ts";
 import "./document/views/proxies.cases.ts";
 import "./undo/whole-items.cases.ts";
+import "./document/views/list-moves.cases.ts";

@@ -67,7 +67,7 @@ export function listOf<const S extends Schema>(schema: S): ListOfSchema<S> {
   return {
     kind: "listOf",
     values: schema,
-    inner: map({ order: list(textCodec), items: record(schema) }),
+    inner: map({ order: list(textCodec), items: removeWinsRecord(schema) }),
   };
 }
 

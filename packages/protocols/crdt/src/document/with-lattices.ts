@@ -1,5 +1,7 @@
 import { enableWinsFlag } from "../flags/flags.ts";
 import { OrderedLookup } from "../kernel/ordered-lookup.ts";
+import { pairMoves } from "./assign/hidden-moves.ts";
+import { movePairing } from "./assign/plan.ts";
 import { planLattice } from "./assign/plan-lattices.ts";
 import { forgetCounts, noteChange } from "./contents/key-counts.ts";
 import { dropEmpty, marksOf, recordValue } from "./contents/reading.ts";
@@ -7,6 +9,7 @@ import { dropRemovedKeys } from "./contents/removed-keys.ts";
 import { latticeAccess } from "./contents/writing.ts";
 import { markShape } from "./entries/entry.ts";
 import { recordLookup } from "./entries/key-lookup.ts";
+import { listOrders } from "./events.ts";
 import { stateSince, summaryOf } from "./exchange/summary.ts";
 import { readChange, writeChange } from "./formats/change.ts";
 import { includeLatticeFormat } from "./formats/document.ts";
@@ -21,8 +24,10 @@ import type { LeafSchema } from "./schema/schema.ts";
 import { shapeOf } from "./schema/shape.ts";
 import { includeCodecs } from "./schema/signature.ts";
 import { LatticeCell } from "./views/cells.ts";
+import { listOfView } from "./views/list-of-view.ts";
+import { orderEvents } from "./views/order-events.ts";
 import { markKeysAbove } from "./views/presence-marks.ts";
-import { listOfView, recordView, removalCheck } from "./views/record-views.ts";
+import { recordView, removalCheck } from "./views/record-views.ts";
 import { includeItems } from "./views/whole-items.ts";
 
 /** The presence mark of a record key, which keeps the key even if its value is empty. */
@@ -35,6 +40,8 @@ const presence: LeafSchema<"presence", FlagView, boolean> = {
 export function includeLattices(): void {
   includeCodecs();
   includeItems();
+  movePairing.provided = pairMoves;
+  listOrders.provided = orderEvents;
   markShape.provided = shapeOf(presence);
   includeLatticeFormat();
   deltaWriter.provided = writeDeltas;

@@ -178,7 +178,7 @@ test("redo clears a register again, unless a later write of another replica is i
   }
 });
 
-test("an item that two replicas have restored keeps its content until its last place is removed", (t) => {
+test("an item that two replicas have restored is shown once, and one removal removes it", (t) => {
   const { all, roots, undos, meet } = team(schema.listOf(schema.lwwRegister()));
   all[0].assign([1, 2]);
   meet();
@@ -186,10 +186,9 @@ test("an item that two replicas have restored keeps its content until its last p
   for (const undo of undos) undo.undo();
   meet();
   const first = roots[0].at(0);
-  roots[0].remove(2, 2);
   t.deepEqual(all[0].value(), [1, 2]);
   roots[0].remove(0);
-  t.is(first.value, undefined);
+  t.deepEqual([first.value, all[0].value()], [undefined, [2]]);
 });
 
 test("a register that was restored with its key still belongs to its writer", (t) => {

@@ -1,4 +1,5 @@
 import type { Entry } from "../entries/entry.ts";
+import type { Shape } from "../schema/shape.ts";
 
 /** Field names, record keys and list indexes that lead to a value. */
 export type ValuePath = readonly (string | number)[];
@@ -18,10 +19,20 @@ export interface Assignment {
   readonly moves?: Moves;
 }
 
-/** Lets hidden fields follow a value from one `listOf` to another. */
+/** Lets hidden fields follow an item to another key or list. */
 export interface Moves {
-  /** The removed values that may have hidden fields, by their summaries. */
-  readonly removed: Map<string, Entry[]>;
-  /** One for each new value. They run when everything is planned, and nothing is written. */
-  readonly claims: (() => void)[];
+  /** The outermost removed items that may have hidden fields. */
+  readonly removed: Entry[];
+  /** All new items. Each is followed by those inside it. */
+  readonly added: NewItem[];
+}
+
+export interface NewItem {
+  readonly path: ValuePath;
+  readonly shape: Shape;
+  readonly value: unknown;
+  /** The number of new items inside it. */
+  inside: number;
+  /** Writes the hidden fields of its original. */
+  copy?: (to: Entry) => void;
 }

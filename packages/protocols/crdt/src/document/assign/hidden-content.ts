@@ -1,4 +1,4 @@
-/** `assign` moves a value of a `listOf` by inserting it again. The fields that the schema lacks must move with it. */
+/** `assign` moves an item to another key or list by writing it again. The fields that the schema lacks must move with it. */
 import { apply } from "../../kernel/causal.ts";
 import { idsOf, isThere } from "../contents/reading.ts";
 import type { Writing } from "../contents/writing.ts";

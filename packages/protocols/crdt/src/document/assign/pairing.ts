@@ -77,8 +77,8 @@ function similarPairs(before: readonly string[], after: readonly string[]): [num
 }
 
 /**
- * Summaries for values with hidden fields, where the pairing decides who gets these. An edited value has the summary of the old
- * value with its key, and equal values keep their order.
+ * Summaries that also recognise a value that was both moved and edited: it has the summary of the old value with its key. Equal
+ * values keep their order.
  */
 export function identitiesOf(olds: readonly unknown[], news: readonly unknown[]): [string[], string[]] {
   const [before, after] = [olds.map(summaryOf), news.map(summaryOf)];
@@ -88,6 +88,7 @@ export function identitiesOf(olds: readonly unknown[], news: readonly unknown[])
     return old && fresh ? [{ name, places: placesOf(old), fresh }] : [];
   });
   const id = keys.find(({ name }) => name === "id");
+  const deciding = id ? [id] : keys;
   for (const [summary, places] of is) {
     const equals = was.get(summary);
     if (equals?.length === places.length)
@@ -96,10 +97,9 @@ export function identitiesOf(olds: readonly unknown[], news: readonly unknown[])
   const unmatched = new Set([...was].flatMap(([summary, places]) => (is.has(summary) ? [] : places)));
   for (const [summary, [at]] of is) {
     if (was.has(summary)) continue;
-    const found = keys.flatMap(({ places, fresh }) => places.get(fresh[at!]!) ?? []);
+    const found = deciding.flatMap(({ places, fresh }) => places.get(fresh[at!]!) ?? []);
     // A new value may share some keys with a removed one, such as its owner.
-    const isKnown = id ? id.places.has(id.fresh[at!]!) : found.length === keys.length;
-    const isClear = isKnown && new Set(found).size === 1;
+    const isClear = found.length === deciding.length && new Set(found).size === 1;
     if (isClear && unmatched.delete(found[0]!)) after[at!] = before[found[0]!]!;
   }
   return [before, after];

@@ -4,14 +4,19 @@ import { checkText } from "../../text/text.ts";
 import { kindOf } from "../contents/sequences.ts";
 import { latticeAccess, type Target, type Writing } from "../contents/writing.ts";
 import type { Entry } from "../entries/entry.ts";
+import { Feature } from "../feature.ts";
 import type { TextView } from "../schema/schema.ts";
 import { viewOf } from "../views/views.ts";
 import type { Assignment, Moves, ValuePath, Write } from "./assignment.ts";
+import type { pairMoves } from "./hidden-moves.ts";
+
+/** Is `pairMoves` in programs with lattices. */
+export const movePairing: Feature<typeof pairMoves> = new Feature();
 
 /** Validates a whole value first, and then writes the difference in one transaction. */
 export function assign(writing: Writing, rest: ValuePath, value: unknown, skipsRefused = false): void {
   const entry = writing.contents.top;
-  const moves: Moves = { removed: new Map(), claims: [] };
+  const moves: Moves = { removed: [], added: [] };
   const write = plan({
     writing,
     entry,
@@ -21,7 +26,7 @@ export function assign(writing: Writing, rest: ValuePath, value: unknown, skipsR
     skipsRefused,
     moves,
   });
-  if (moves.removed.size > 0) for (const claim of moves.claims) claim();
+  if (moves.removed.length > 0) movePairing.required(writing, moves, !skipsRefused);
   if (write !== undefined) writing.transact(() => write(viewOf(writing, entry) as never));
 }
 

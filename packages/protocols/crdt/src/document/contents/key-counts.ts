@@ -42,18 +42,33 @@ class KeyCount {
   }
 }
 
-/** The counts of each document, by the context that all its entries share. */
-const counts = /* @__PURE__ */ new WeakMap<object, WeakMap<Entry, KeyCount>>();
+/** Learns which keys of a record may have changed: its count, or the order of its `listOf`. */
+interface Watcher {
+  note(key: string): void;
+}
+
+/** The watchers of each document, by the context that all its entries share. */
+const watchers = /* @__PURE__ */ new WeakMap<object, WeakMap<Entry, Watcher>>();
+
+/** Tells a watcher of the record's changes, until `forgetCounts`. */
+export function watchKeys<W extends Watcher>(record: Entry, watcher: W): W {
+  getOrCreate(watchers, record.context, () => new WeakMap<Entry, Watcher>()).set(record, watcher);
+  return watcher;
+}
+
+export function watcherOf(record: Entry): Watcher | undefined {
+  return watchers.get(record.context)?.get(record);
+}
 
 /** The number of present keys. Visits all keys at the first call, and after `forgetCounts`. */
 export function keyCountOf(record: Entry, presence: Presence): number {
-  const ofDocument = getOrCreate(counts, record.context, () => new WeakMap<Entry, KeyCount>());
-  return getOrCreate(ofDocument, record, () => new KeyCount(record, presence)).size;
+  return ((watcherOf(record) as KeyCount | undefined) ?? watchKeys(record, new KeyCount(record, presence)))
+    .size;
 }
 
 /** Call this for each change of a part: afterwards, or else right before it. */
 export function noteChange(part: Entry): void {
-  const ofDocument = counts.get(part.context);
+  const ofDocument = watchers.get(part.context);
   if (ofDocument === undefined) return;
   for (let at = part.current(); at.above !== undefined; at = at.above)
     if (at.isKey) ofDocument.get(at.above)?.note(at.name as string);
@@ -61,5 +76,5 @@ export function noteChange(part: Entry): void {
 
 /** Call this if any part of the document may have changed. */
 export function forgetCounts(top: Entry): void {
-  counts.delete(top.context);
+  watchers.delete(top.context);
 }

@@ -1,5 +1,4 @@
 import { Reader } from "../../bytes/reader.ts";
-import type { FindsIds } from "../../list/list.ts";
 import type { Entry, ReadablePart } from "../entries/entry.ts";
 import { KeyLookup, UnknownPartError } from "../entries/key-lookup.ts";
 import {
@@ -16,7 +15,6 @@ import { type AnyLattices, isBottom, isEmpty, opened } from "../lattices/lattice
 import { NoLattices } from "../lattices/no-lattices.ts";
 import type { RecordSchema, Schema } from "../schema/schema.ts";
 import { shapeOf } from "../schema/shape.ts";
-import type { SequencePart } from "./sequences.ts";
 
 /** The content of a document at the current or an earlier version. */
 export class Reading<Part extends ReadablePart> {
@@ -113,7 +111,7 @@ function entriesOf(record: Entry): (Entry | PackedKey)[] {
   return isSorted ? there : there.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-/** Whether an entry is a key of a `removeWinsRecord`. Without its presence mark, the content under such a key is hidden. */
+/** Whether an entry is an item of a `removeWinsRecord` or `listOf`. Without its presence mark, its content is hidden. */
 export function needsMark(entry: Entry): boolean {
   return entry.isKey && (entry.above!.shape.schema as RecordSchema<Schema>).removeWins === true;
 }
@@ -169,7 +167,9 @@ export function unpackedLattices(entry: Entry, found: Entry[] = []): Entry[] {
 function isSeen(entry: Entry): boolean {
   const { shape, fields, keys } = entry;
   if (shape.isPart) return shape.leaf === undefined ? (entry.part?.length ?? 0) > 0 : !isEmpty(entry);
-  if (keys !== undefined) for (const below of keys.values()) if (isThere(below)) return true;
+  // A concurrent write into a removed item of a `listOf` brings back the plain record key above, but not the item.
+  const isInList = entry.above?.shape.isList;
+  for (const below of keys?.values() ?? []) if (isThere(below) || (isInList && isSeen(below))) return true;
   return fields?.some((field) => field !== undefined && !field.isHidden && isSeen(field)) === true;
 }
 
@@ -222,16 +222,17 @@ function keyValue(key: Entry | PackedKey): unknown {
   return isPacked(key) ? copied(key.plain) : plainValue(key);
 }
 
-/** The ids of a list's nested values, in order. */
-export function idsOf(list: Entry): string[] {
-  const { part } = list.field(list.shape.numberOf("order")!);
-  return part === undefined ? [] : [...(part.value() as readonly string[])];
+/** Whether a record has a key. A packed key stays packed. */
+export function hasKey(record: Entry, name: string): boolean {
+  const key: Entry | PackedKey | undefined = record.keys && Map.prototype.get.call(record.keys, name);
+  return key !== undefined && (isPacked(key) ? key.plain !== NOT_THERE : isThere(key));
 }
 
-/** Whether the order of a `listOf` contains an id. */
-export function isListed(list: Entry, id: string): boolean {
-  const order = list.field(list.shape.numberOf("order")!).part as SequencePart | undefined;
-  return order !== undefined && order.length > 0 && (order.sequence as unknown as FindsIds).hasId(id);
+/** The ids of a list's items, each at its first place. ShownOrder keeps the same result up to date. */
+export function idsOf(list: Entry): string[] {
+  const { part } = list.field(list.shape.numberOf("order")!);
+  const items = list.field(list.shape.numberOf("items")!);
+  return [...new Set(part?.value() as readonly string[] | undefined)].filter((id) => hasKey(items, id));
 }
 
 /** Sets a property, including one named `__proto__`. */

@@ -20,6 +20,7 @@ import type { Epoch } from "../epoch.ts";
 import { notIncluded } from "../feature.ts";
 import type { Path, SequenceSchema } from "../schema/schema.ts";
 import { BASE } from "../version.ts";
+import { idsOf } from "./reading.ts";
 
 export type AnySequence = Text | RichText | List<unknown> | MovableList<unknown>;
 
@@ -218,7 +219,8 @@ export class SequencePart {
 
   /** The whole content, as a change to an empty part. */
   get inserted(): PartChange {
-    const value = this.value();
+    const { above } = this.entry;
+    const value = above?.shape.isList ? Object.freeze(idsOf(above)) : this.value();
     if (this.schema.kind !== "richText") return { steps: insertion(value as Joinable) };
     const formatted: FormattedRange[] = [];
     let text = "";

@@ -137,6 +137,8 @@ export interface ListOfView<V> extends Iterable<V> {
   /** Creates a new value before `index` and returns it. */
   insert(index: number): V;
   push(): V;
+  /** Moves a value, so that it then has the index `to`. Concurrent changes to the value survive, and its removal wins. */
+  move(from: number, to: number): void;
   remove(index: number, count?: number): void;
 }
 

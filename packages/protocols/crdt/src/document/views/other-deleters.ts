@@ -29,7 +29,7 @@ export function markRemovers(
       const marks = (run.delta?.deltasIn(writing.contents.lattices) ?? []).filter(([{ name }]) => name === 0);
       const addsKey = marks.some(([, { store }]) => (store as Dot[]).length > 0);
       for (const [{ above: key }, { context }] of marks) {
-        // A `listOf` moves an item by removing it and adding a copy.
+        // An item moves to another `listOf` as a removal and a copy.
         if (addsKey && key!.above!.above?.shape.isList) continue;
         if (!removed.get(key!.key)?.marks?.some(({ id, counter }) => context.has(id, counter))) continue;
         getOrCreate(byKey, key!.key, () => new Set()).add(replica);

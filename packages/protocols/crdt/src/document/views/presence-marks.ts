@@ -16,12 +16,7 @@ export function markKey(writing: Writing, mark: Entry, isWhole = false): void {
   if (!writing.isTracked || writing.mode !== "edit") return;
   const entry = mark.above!;
   const isShared = watchForOthers(entry, writing.replica);
-  writing.addInverse(describedAs({ added: { entry, isItem: isWhole || isItem(entry), isShared } }));
-}
-
-/** Whether an entry is a value of a `removeWinsRecord` or `listOf`, whose removal hides all its content. */
-export function isItem(entry: Entry): boolean {
-  return needsMark(entry) || (entry.isKey && entry.above!.above?.shape.isList === true);
+  writing.addInverse(describedAs({ added: { entry, isItem: isWhole || needsMark(entry), isShared } }));
 }
 
 /** Makes all given keys present, after writing below them. */

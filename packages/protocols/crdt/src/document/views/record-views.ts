@@ -2,17 +2,17 @@ import type { Dot } from "@coterie/clocks";
 import { InvalidArgumentError, RemovedValueError } from "../../errors.ts";
 import { apply } from "../../kernel/causal.ts";
 import { keyCountOf } from "../contents/key-counts.ts";
-import { isListed, isThere, keysOf, marksOf, needsMark, partsOf } from "../contents/reading.ts";
+import { isThere, keysOf, marksOf, needsMark, partsOf } from "../contents/reading.ts";
 import type { SequencePart } from "../contents/sequences.ts";
 import type { Writing } from "../contents/writing.ts";
 import type { Entry } from "../entries/entry.ts";
 import { isBottom, opened } from "../lattices/lattices.ts";
 import { restoredForOthers } from "../leaves/leaf.ts";
-import type { ListOfView, ListView, RecordView } from "../schema/schema.ts";
+import type { RecordView } from "../schema/schema.ts";
 import { LatticeCell } from "./cells.ts";
 import { hasOthersEvents, watchForOthers } from "./others-content.ts";
-import { isItem, markKey, markKeysAbove } from "./presence-marks.ts";
-import { mapView, viewOf } from "./views.ts";
+import { markKey, markKeysAbove } from "./presence-marks.ts";
+import { viewOf } from "./views.ts";
 import { describedAs, markDots } from "./whole-items.ts";
 
 export function recordView(writing: Writing, record: Entry): RecordView<unknown> {
@@ -62,7 +62,7 @@ function noteRemovals(writing: Writing, entry: Entry): void {
   if (entry.isKey) {
     if (!isThere(entry)) return;
     const [value, isShared] = [writing.contents.value(entry), watchForOthers(entry, writing.replica)];
-    const removed = { entry, isItem: isItem(entry), marks: markDots(entry), isShared, value };
+    const removed = { entry, isItem: needsMark(entry), marks: markDots(entry), isShared, value };
     writing.addInverse(describedAs({ removed }));
   }
   for (const below of entry.keys?.values() ?? entry.fields ?? []) if (below) noteRemovals(writing, below);
@@ -122,54 +122,6 @@ function restore(writing: Writing, entry: Entry, value: unknown, isHidden: boole
   writing.addInverse(describedAs({ entry }, redo));
 }
 
-export function listOfView(writing: Writing, list: Entry): ListOfView<unknown> {
-  const { order, items } = mapView(writing, list) as {
-    readonly order: ListView<string>;
-    readonly items: RecordView<unknown>;
-  };
-  const insert = (index: number): unknown =>
-    writing.transact(() => items.add(insertFreshId(writing, order, index)));
-  return {
-    get length() {
-      return order.length;
-    },
-    at(index) {
-      const id = order.get(index);
-      return id === undefined ? undefined : items.at(id);
-    },
-    insert,
-    push: () => insert(order.length),
-    remove: (index, count = 1) =>
-      writing.transact(() => {
-        const removed: string[] = [];
-        for (let at = index; at < index + count && order.get(at) !== undefined; at++)
-          removed.push(order.get(at)!);
-        order.remove(index, count);
-        // An item that two replicas have restored is listed twice. Its other place still needs the content.
-        const mayBeTwice = removed.some((id) => isRestoredByOthers(list, id));
-        for (const id of removed) if (!(mayBeTwice && isListed(list.current(), id))) items.delete(id);
-      }),
-    *[Symbol.iterator]() {
-      for (const id of order.toArray()) yield items.at(id);
-    },
-  };
-}
-
-/** Inserts a unique id into a list. A refused insertion must not count, or the next transaction would repeat an id. */
-function insertFreshId(writing: Writing, order: ListView<string>, index: number): string {
-  const id = `${writing.replica} ${writing.history().next(writing.replica) + writing.ids}`;
-  order.insert(index, id);
-  writing.ids++;
-  return id;
-}
-
-/** Whether an item of a `listOf` was made present by a replica other than its creator, with whose name its id begins. */
-function isRestoredByOthers(list: Entry, item: string): boolean {
-  const { mark } = list.current().field(list.shape.numberOf("items")!).under(item);
-  const creator = item.slice(0, item.lastIndexOf(" "));
-  return ((mark.store ?? []) as readonly Dot[]).some(({ id }) => id !== creator);
-}
-
 export function checkedKey(key: string): string {
   if (typeof key === "string" && key.isWellFormed()) return key;
   throw new InvalidArgumentError("The key of a record must be well-formed text.");
@@ -181,13 +133,9 @@ export function removalCheck(writing: Writing, entry: Entry): (() => void) | und
   if (items.length === 0) return undefined;
   return () => {
     if (writing.mode !== "edit") return;
-    for (const item of items) {
-      // The presence mark is cheap to check, and agrees with the list's order except while several changes are undone together.
-      if (!isBottom(item.current().mark)) continue;
-      if (needsMark(item)) throw new RemovedValueError(item.above!.key);
-      const list = item.above!.above!;
-      if (!isListed(list.current(), item.name as string)) throw new RemovedValueError(list.key);
-    }
+    for (const { above, mark } of items)
+      if (isBottom(mark.current()))
+        throw new RemovedValueError((above!.above?.shape.isList ? above!.above : above!).key);
   };
 }
 
@@ -195,6 +143,6 @@ export function removalCheck(writing: Writing, entry: Entry): (() => void) | und
 function itemsAbove(part: Entry): Entry[] {
   const found: Entry[] = [];
   for (let at = part.name === 0 ? part.above!.above : part; at !== undefined; at = at.above)
-    if (isItem(at)) found.unshift(at);
+    if (needsMark(at)) found.unshift(at);
   return found;
 }

@@ -6,11 +6,12 @@ import { ListUndoHistory } from "../../sequence/undo/list-undo.ts";
 import { findMoves, type Movable, textOf } from "../../sequence/undo/moves.ts";
 import type { StepFilter, UndoHistory } from "../../sequence/undo/undo.ts";
 import type { Version } from "../../sequence/version.ts";
-import { idsOf, isListed, isThere, partsOf } from "../contents/reading.ts";
+import { isThere, partsOf } from "../contents/reading.ts";
 import type { SequencePart } from "../contents/sequences.ts";
 import { itemFilter, type Writing } from "../contents/writing.ts";
 import type { Entry } from "../entries/entry.ts";
 import { markRemovers, removersOfAll, removersOfOwn } from "./other-deleters.ts";
+import { shownOrder } from "./shown-order.ts";
 
 type Step = Writing["undoable"][number];
 type Turn = "undo" | "redo";
@@ -131,8 +132,10 @@ class Plan {
   readonly #removed: Candidate[] = [];
   /** The removed keys that another replica has restored or added since. */
   readonly #back = new Set<string>();
+  readonly #writing: Writing;
 
   constructor(writing: Writing, step: Step, changes: KeyChanges, turn: Turn) {
+    this.#writing = writing;
     const histories = [...step.sequences].flatMap(({ entry, engine, undo }) =>
       undo ? [{ entry, engine, history: undo as UndoHistory<never> }] : [],
     );
@@ -184,19 +187,33 @@ class Plan {
     const missing = new Map<unknown, Set<string>>();
     for (const [key, all] of deleters)
       if (!this.#back.has(key)) missing.set(changes.removed.get(key)!.entry.name, all);
+    const listed = new Set<unknown>();
+    for (const {
+      entry: { above },
+      value,
+    } of deleted)
+      if (
+        above?.shape.isList &&
+        shownOrder(above, writing.events).storedIndexesOf(value as string).length > 0
+      )
+        listed.add(value);
     const places = new Map(deleted.map(({ entry, id, value }) => [`${id} ${entry.key}`, idOf(value)]));
     for (const { entry, engine, history } of histories) {
       if (this.holds(entry)) history.held = true;
       const above = keysUpFrom(entry).filter((key) => changes.removed.has(key));
+      const list = entry.above?.shape.isList ? entry.above : undefined;
       const restores = (replica: number, seq: number): boolean => {
         const writer = engine.sequence.replicas.id(replica);
+        const id = places.get(`${replica} ${seq} ${entry.key}`);
+        // In a `listOf`, the writer may have removed its place by a move. Its new place is not enough: others may remove it.
+        if (list && listed.has(id)) return true;
         if (above.length > 0) return above.some((key) => deleters.get(key)?.has(writer));
-        return missing.get(places.get(`${replica} ${seq} ${entry.key}`))?.has(writer) === true;
+        return list ? missing.has(id) : missing.get(id)?.has(writer) === true;
       };
       const revive: typeof history.revive = (replica, seq, gone) => {
         for (const at of gone.keys()) if (gone[at] && restores(replica, seq + at)) gone[at] = undefined;
       };
-      history.revive = deleters.size > 0 ? revive : undefined;
+      history.revive = list || deleters.size > 0 ? revive : undefined;
     }
   }
 
@@ -242,11 +259,15 @@ class Plan {
 
   /**
    * For each removed key that other replicas have deleted too, these replicas. The search decodes their changes, so it covers only
-   * the writers whose elements may be revived, unless `#holdRestored` asks for any deleter.
+   * the writers whose elements may be revived, unless `#holdRestored` or the place of an item in a `listOf` asks for any deleter.
    */
   #otherDeleters(writing: Writing, step: Step, { removed, seen }: KeyChanges, turn: Turn): Deleters {
     if (seen === undefined) return new Map();
-    const asksForAny = [...this.#back].some((key) => turn === "redo" || !removed.get(key)!.isItem);
+    const asksForAny =
+      [...this.#back].some((key) => turn === "redo" || !removed.get(key)!.isItem) ||
+      [...step.sequences].some(
+        (part) => part.entry.above?.shape.isList && removersOfOwn(part, turn).length > 0,
+      );
     const replicas = asksForAny
       ? writing.history().replicas()
       : new Set([...step.sequences].flatMap((part) => removersOfOwn(part, turn)));
@@ -289,14 +310,18 @@ class Plan {
 
   #isShown(key: Entry): boolean {
     const list = key.above!.above;
-    return list?.shape.isList ? isListed(list.current(), key.name as string) : isThere(key.current());
+    return list?.shape.isList ? this.#isInList(list, key.name) : isThere(key.current());
   }
 
   /** Scans any list but the order of a `listOf`, once for each undo of a key that another replica has restored. */
   #isListed(list: Entry, id: unknown): boolean {
-    if (list.above?.shape.isList) return isListed(list.above.current(), id as string);
-    const read = (at: Entry): unknown[] => (at.shape.isList ? idsOf(at) : (at.part!.value() as unknown[]));
-    return getOrCreate(this.#lists, list.key, () => new Set(read(list.current()).map(idOf))).has(id);
+    if (list.above?.shape.isList) return this.#isInList(list.above, id);
+    const read = (): unknown[] => list.current().part!.value() as unknown[];
+    return getOrCreate(this.#lists, list.key, () => new Set(read().map(idOf))).has(id);
+  }
+
+  #isInList(list: Entry, id: unknown): boolean {
+    return shownOrder(list, this.#writing.events).indexOf(id as string) >= 0;
   }
 }
 

@@ -161,7 +161,7 @@ export class Changes<Inserted extends Joinable> {
   }
 }
 
-function frozenSteps<Inserted>(steps: readonly Step<Inserted>[]): readonly Step<Inserted>[] {
+export function frozenSteps<Inserted>(steps: readonly Step<Inserted>[]): readonly Step<Inserted>[] {
   if (steps === NONE) return steps;
   for (const step of steps) {
     Object.freeze(step.inserted);

@@ -73,9 +73,16 @@ for (const [name, change] of Object.entries({
     t.deepEqual(sync(), change({ open: cards }));
   });
 
-test("a new row gets no hidden field of a row that is removed elsewhere", (t) => {
+test("a new row that may be a removed one with hidden content is refused, and accepted in a call of its own", (t) => {
   const { tab, sync } = board();
-  tab.assignAt(["open"], [...tab.value().open.slice(1), { title: "d", rank: 0 }]);
+  const open = [...tab.value().open.slice(1), { title: "d", rank: 0 }];
+  t.like(
+    t.throws(() => tab.assignAt(["open"], open)),
+    { name: "InvalidValueError", path: ["open", 2] },
+  );
+  t.deepEqual(sync().open, cards);
+  tab.assignAt(["open"], open.slice(0, 2));
+  tab.assignAt(["open"], open);
   t.deepEqual(
     sync().open.map(({ note }) => note),
     ["b", "c", ""],
@@ -96,7 +103,7 @@ test("a move brings back no removed key of a hidden record", (t) => {
   t.deepEqual(sync().open, before.toReversed());
 });
 
-test("a row that two tabs have moved stays whole when one of its places is removed", (t) => {
+test("a row that two tabs have moved is shown once, and stays whole when it moves back", (t) => {
   const open = cards.slice(0, 2).map((card) => ({ ...card, note: 200 + card.rank }));
   const { tab, page, sync } = pair(columns({}), columns({ note: s.lwwRegister(byte) }), { open, done: [] });
   const other = createDocument(columns({}), { replica: "other" });
@@ -104,7 +111,7 @@ test("a row that two tabs have moved stays whole when one of its places is remov
   const shown = tab.value().open;
   for (const one of [tab, other]) one.assignAt(["open"], shown.toReversed());
   page.apply(other.takeUpdate());
-  t.is(sync().open.length, 3);
+  t.deepEqual(sync().open, open.toReversed());
   tab.assignAt(["open"], shown);
   t.deepEqual(sync().open, open);
 });
@@ -115,6 +122,10 @@ for (const [key, [a, b, c]] of Object.entries({ title: ["a", "b", "c"], id: [1, 
     const row = (name, owner, more = {}) => ({ [key]: name, owner, ...more });
     const value = [row(a, "Ann", { note: "paid" }), row(b, "Bob", { note: "due" })];
     const { tab, sync } = pair(rows({}), rows({ note: s.text() }), value);
+    if (key !== "id") {
+      t.throws(() => tab.assign([row(b, "Bob"), row(c, "Ann")]), { name: "InvalidValueError" });
+      tab.root.remove(0);
+    }
     tab.assign([row(b, "Bob"), row(c, "Ann")]);
     t.deepEqual(sync(), [value[1], row(c, "Ann", { note: "" })]);
     if (key !== "id") return;
@@ -122,17 +133,35 @@ for (const [key, [a, b, c]] of Object.entries({ title: ["a", "b", "c"], id: [1, 
     t.is(sync()[1].note, "due");
   });
 
-test("a row that is listed twice stays whole when its creator moves one place and removes the other", (t) => {
-  const rows = s.listOf(s.text());
-  const later = s.map({ rows, more: s.lwwRegister(byte) });
-  const { tab, page, sync } = pair(s.map({ rows }), later, { rows: [], more: 200 });
-  tab.assign({ rows: [..."abcd"] });
-  sync();
-  const other = createDocument(s.map({ rows }), { replica: "other" });
-  other.apply(page.encode());
-  for (const one of [tab, other]) one.assign({ rows: [..."bcda"] });
-  tab.apply(other.takeUpdate());
-  tab.assign({ rows: [..."abcda"] });
-  tab.root.rows.remove(4);
-  t.deepEqual(sync().rows, [..."abcd"]);
+const file = (more) => s.map({ id: s.lwwRegister(), title: s.text(), ...more });
+const files = (more) => s.record(s.map({ name: s.text(), files: s.removeWinsRecord(file(more)) }));
+const plan = { id: undefined, title: "Plan", notes: "Ask Bob" };
+const folder = (name, files) => ({ name, files });
+
+for (const [name, id, change] of [
+  ["a renamed key", undefined, (one) => ({ a: folder("A", { final: one }) })],
+  ["a renamed key above", undefined, (one) => ({ b: folder("A", { draft: one }) })],
+  ["an item that leaves a removed key", undefined, (one) => ({ b: folder("B", { final: one }) })],
+  [
+    "a renamed and edited item with an id",
+    0,
+    (one) => ({ a: folder("A", { final: { ...one, title: "" } }) }),
+  ],
+])
+  test(`${name} keeps its hidden field`, (t) => {
+    const { tab, sync } = pair(files({}), files({ notes: s.text() }), {
+      a: folder("A", { draft: { ...plan, id } }),
+    });
+    tab.assign(change(tab.value().a.files.draft));
+    t.deepEqual(sync(), change({ ...plan, id }));
+  });
+
+test("a renamed and edited item without an id is refused only if it has hidden content", (t) => {
+  const value = { a: folder("A", { draft: plan, empty: { ...plan, notes: "" } }) };
+  const { tab, sync } = pair(files({}), files({ notes: s.text() }), value);
+  const [{ draft, empty }, final] = [tab.value().a.files, { title: "Our plan" }];
+  t.throws(() => tab.assignAt(["a", "files"], { final, empty }), { name: "InvalidValueError" });
+  t.deepEqual(sync(), value);
+  tab.assignAt(["a", "files"], { draft, final });
+  t.deepEqual(Object.keys(sync().a.files), ["draft", "final"]);
 });
