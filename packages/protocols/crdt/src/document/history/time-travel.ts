@@ -3,14 +3,15 @@ import type { Engine } from "../../sequence/engine.ts";
 import type { Joinable } from "../../sequence/events/changes.ts";
 import { isErasedSince } from "../../sequence/history/time-travel.ts";
 import { checkKnown, covers, type Version } from "../../sequence/version.ts";
-import { Reading } from "../contents/reading.ts";
-import type { SequencePart } from "../contents/sequences.ts";
+import { idsOf, Reading } from "../contents/reading.ts";
+import type { PartChange, SequencePart } from "../contents/sequences.ts";
 import type { ReadablePart } from "../entries/entry.ts";
 import type { Replica } from "../exchange/exchange.ts";
 import { latticePlugin } from "../lattices/lattice-plugin.ts";
 import type { AnyLattices } from "../lattices/lattices.ts";
 import type { AnyChange } from "../schema/schema.ts";
 import { BASE, type DocumentVersion } from "../version.ts";
+import { stepsBetween } from "../views/shown-order.ts";
 import { type Base, isDiscarded, sizeOf } from "./history.ts";
 
 /** Throws HistoryNotKeptError if a text or list has content in a version that a replica without history has erased since. */
@@ -78,7 +79,9 @@ export function changesBetween(
     if (part.entry.isHidden) continue;
     const [from, to] = [was.sequences.get(key)!.version, is.sequences.get(key)!.version];
     const { path, schema } = part;
-    const change = part.changesBetween(from, to);
+    const list = part.entry.above?.shape.isList;
+    const [old, fresh] = list ? [was, is].map((reading) => idsOf(reading.at(key).above!)) : [];
+    const change: PartChange = old ? { steps: stepsBetween(old, fresh!) } : part.changesBetween(from, to);
     if (change.steps.length + (change.formatted?.length ?? 0) > 0)
       changes.push({ path, kind: schema.kind, ...change } as AnyChange);
   }
