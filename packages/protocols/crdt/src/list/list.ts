@@ -7,7 +7,6 @@ import { type SequenceOptions, sequenceOptions } from "../sequence/options.ts";
 import { type Editable, EngineSequence, type Replicated, type TimeTravel } from "../sequence/replicated.ts";
 import { ListUndoHistory } from "../sequence/undo/list-undo.ts";
 import type { GroupingUndo, UndoOptions } from "../sequence/undo/undo.ts";
-import { ValueIndex } from "./value-index.ts";
 import { Values } from "./values.ts";
 
 export type ListOptions = SequenceOptions;
@@ -37,12 +36,6 @@ export interface InsertsAll {
   insertAll(index: number, values: readonly unknown[]): void;
 }
 
-/** Lets a document find an id in the order of a `listOf`. */
-export interface FindsIds {
-  /** Whether the list contains this id. Only the first call visits all elements. */
-  hasId(id: string): boolean;
-}
-
 /** Creates an empty list for the codec's values. */
 export function createList<T>(codec: Codec<T>, options: AllowUndefined<ListOptions> = {}): List<T> {
   const settled = sequenceOptions(options as ListOptions);
@@ -61,10 +54,9 @@ export function decodeList<T>(
   return new EngineList(Engine.decode(bytes, values, settled), values, codec, options.history);
 }
 
-class EngineList<T> extends EngineSequence<T[]> implements List<T>, InsertsAll, FindsIds {
+class EngineList<T> extends EngineSequence<T[]> implements List<T>, InsertsAll {
   readonly #values: Values<T>;
   readonly #codec: Codec<T>;
-  #index: ValueIndex<T> | undefined;
 
   constructor(engine: Engine, values: Values<T>, codec: Codec<T>, history = false) {
     super(() => engine, values, history);
@@ -100,11 +92,6 @@ class EngineList<T> extends EngineSequence<T[]> implements List<T>, InsertsAll, 
     const { tree, log } = this.engine.sequence;
     tree.seekBefore(index);
     return this.#values.get(tree.replica, log.contentOf(tree.replica, tree.seq + tree.offset));
-  }
-
-  hasId(id: string): boolean {
-    this.#index ??= new ValueIndex(this.engine.sequence, this.#values);
-    return this.#index.has(id as T);
   }
 
   toArray(): T[] {
