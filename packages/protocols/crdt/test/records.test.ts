@@ -7,4 +7,5 @@ import "./document/sizes.cases.ts";
 import "./document/small-operations.cases.ts";
 import "./document/views/proxies.cases.ts";
 import "./undo/whole-items.cases.ts";
+import "./undo/counts.cases.ts";
 import "./document/views/list-moves.cases.ts";

@@ -1,11 +1,12 @@
 import { describe } from "../../arguments.ts";
 import { CrdtError, InvalidArgumentError } from "../../errors.ts";
 import { boolean, type Codec, INTEGER_MAX, integer, type Key } from "../../kernel/codec.ts";
-import type { DotFun } from "../../kernel/dot-fun.ts";
 import { normalizeKey } from "../../kernel/normalize.ts";
 import type { Target } from "../contents/writing.ts";
 import { checkedValue, fingerprint } from "../fingerprint.ts";
 import type { CounterView } from "../leaves/counter.ts";
+import { ownShare } from "../leaves/counter-ranges.ts";
+import type { CounterStore } from "../leaves/counter-store.ts";
 import type { ExtremeView } from "../leaves/extreme.ts";
 import type { FlagView } from "../leaves/flag.ts";
 import type { RegisterView, SiblingsWriter } from "../leaves/registers.ts";
@@ -65,8 +66,7 @@ function planFlag(target: Target): Write<FlagView> {
 function planCounter(target: Target): Write<CounterView> {
   if (target.value === current(target)) return undefined;
   const by = (checkedValue(integer, target.value) as number) - current<number>(target);
-  const shares = (target.entry.store ?? []) as DotFun<number>;
-  const own = shares.reduce((sum, { id, value }) => (id === target.writing.replica ? sum + value : sum), by);
+  const own = (ownShare((target.entry.store ?? []) as CounterStore, target.writing.replica)?.total ?? 0) + by;
   if (!Number.isSafeInteger(by) || Math.abs(own) > INTEGER_MAX)
     throw new InvalidArgumentError("This replica's share of the counter must stay between -2^52 and 2^52.");
   return (counter) => counter.add(by);

@@ -34,8 +34,8 @@ export function beginEpoch<T>(state: DocumentState, base: Version, check: () => 
 }
 
 /**
- * Starts the next epoch on the one replica that decides for all. Its first operation discards the old moves of trees. No value
- * changes, so there is no event.
+ * Starts the next epoch on the one replica that decides for all. Its first operation discards the old moves of trees and the
+ * notes of counters. No value changes, so there is no event.
  */
 export function beginEpochForAll(state: DocumentState, base: Version): void {
   beginEpoch(state, base, () => {});
@@ -92,7 +92,8 @@ function discardReferences(state: DocumentState, base: Version): void {
     const { lattices } = state.contents;
     // A tree node that has returned since the base loses its former children.
     if (state.history.size > sizeOf(base))
-      for (const entry of lattices.entries()) if (entry.shape.leaf!.forget) state.events.touch(entry);
+      for (const entry of lattices.entries())
+        if (entry.shape.schema.kind === "movableTree") state.events.touch(entry);
     lattices.forget(sizeOf(base));
   }
   // Undo steps refer to removed content.

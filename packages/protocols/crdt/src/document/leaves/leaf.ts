@@ -1,3 +1,4 @@
+import type { Dot } from "@coterie/clocks";
 import type { Codec } from "../../kernel/codec.ts";
 import type { DotFun } from "../../kernel/dot-fun.ts";
 import type { DotSet } from "../../kernel/dot-set.ts";
@@ -22,6 +23,14 @@ export interface Cell<State> {
   change(mutate: (state: State) => State, inverse?: () => void): void;
 }
 
+/** Describes the removal of a key to the lattices below it. */
+export interface Remover extends Pick<Cell<unknown>, "replica" | "operations"> {
+  /** Whether to remove what an event has written. A redo removes only what its undo has restored. */
+  isChosen(event: Dot): boolean;
+  /** Whether to store what the removal has seen, so that a concurrent write does not bring it back. */
+  readonly leavesNotes: boolean;
+}
+
 /** A lattice type as a part of documents: how it is changed, read, and restored after a reset. */
 export interface Leaf<View, Value> {
   readonly type: Lattice<Causal<unknown>>;
@@ -34,8 +43,10 @@ export interface Leaf<View, Value> {
   isEmpty?(state: unknown): boolean;
   /** The value to keep for `restore`, if that needs more than readers see. */
   saved?(state: unknown): Value;
-  /** Called before a state is removed with its item. Returns a function that tells what a later state lacks of its value. */
-  missing?(state: unknown, replica: string, isHidden: boolean): (later: object) => Value;
+  /** Whether it shows content by other replicas, if its dots do not tell. */
+  hasOthers?(state: unknown, replica: string): boolean;
+  /** Resets a state, if removing its dots is not enough. Returns the delta, and the value to keep for `restore`. */
+  remove?(state: unknown, remover: Remover): readonly [Causal<unknown>, unknown];
   /** Restores a value that a reset removed, without overwriting later writes by other replicas. */
   restore(view: View, value: Value, cell?: Cell<Causal<unknown>>, wasHidden?: boolean): void;
   /** Discards data that is no longer needed once the writers of all later changes have seen `operations` operations. */

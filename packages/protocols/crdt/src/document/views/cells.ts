@@ -5,7 +5,7 @@ import type { SequenceCell, SequencePart } from "../contents/sequences.ts";
 import type { Writing } from "../contents/writing.ts";
 import type { Entry } from "../entries/entry.ts";
 import type { Epoch } from "../epoch.ts";
-import { isBottom, opened } from "../lattices/lattices.ts";
+import { isBottom, isEmpty, opened } from "../lattices/lattices.ts";
 import type { Cell } from "../leaves/leaf.ts";
 import { markKeysAbove } from "./presence-marks.ts";
 import type { Inverse } from "./whole-items.ts";
@@ -33,6 +33,11 @@ export class PartCell implements SequenceCell {
     this.#checkNotRemoved();
     this.#writing.edit(this.#entry, change);
   }
+}
+
+/** Whether a lattice has nothing that a removal would remove. A removal may leave notes. */
+export function isBlank(entry: Entry): boolean {
+  return entry.shape.leaf!.remove ? isEmpty(entry) : isBottom(entry);
 }
 
 export class LatticeCell implements Cell<Causal<unknown>> {
@@ -85,9 +90,9 @@ export class LatticeCell implements Cell<Causal<unknown>> {
     this.#checkNotRemoved();
     const entry = this.#entry.attached();
     // An undo that restores a value restores the presence marks separately.
-    const marks = entry.name === 0 || !this.#isUndone || !isBottom(entry) ? [] : marksOf(entry);
+    const marks = entry.name === 0 || !this.#isUndone || !isBlank(entry) ? [] : marksOf(entry);
     if (inverse && this.isUndone) inverse.entry = entry;
     writing.change(entry, mutate, this.#isUndone ? inverse : undefined);
-    if (!isBottom(entry)) markKeysAbove(writing, marks);
+    if (marks.length > 0 && !isBlank(entry)) markKeysAbove(writing, marks);
   }
 }

@@ -24,8 +24,9 @@ export function watchForOthers(item: Entry, self: string): () => boolean {
 /** Whether a lattice has content, to which another replica has contributed. */
 export function hasOthersEvents(entry: Entry, self: string): boolean {
   if (isEmpty(entry)) return false;
+  const { schema, dots, leaf } = entry.shape;
+  if (leaf!.hasOthers) return leaf!.hasOthers(entry, self);
   if (restoredForOthers.has(entry)) return true;
-  const { schema, dots } = entry.shape;
   const state = opened(entry);
   // An undo writes a register's earlier value again, but with its stamp.
   if (schema.kind === "lwwRegister") return latest(state as never)!.replica !== self;

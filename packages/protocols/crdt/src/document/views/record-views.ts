@@ -6,10 +6,11 @@ import { isThere, keysOf, marksOf, needsMark, partsOf } from "../contents/readin
 import type { SequencePart } from "../contents/sequences.ts";
 import type { Writing } from "../contents/writing.ts";
 import type { Entry } from "../entries/entry.ts";
-import { isBottom, opened } from "../lattices/lattices.ts";
+import { isBottom } from "../lattices/lattices.ts";
 import { restoredForOthers } from "../leaves/leaf.ts";
 import type { RecordView } from "../schema/schema.ts";
-import { LatticeCell } from "./cells.ts";
+import { INFERRED } from "../schema/signature-bits.ts";
+import { isBlank, LatticeCell } from "./cells.ts";
 import { hasOthersEvents, watchForOthers } from "./others-content.ts";
 import { markKey, markKeysAbove } from "./presence-marks.ts";
 import { viewOf } from "./views.ts";
@@ -31,7 +32,7 @@ export function recordView(writing: Writing, record: Entry): RecordView<unknown>
         const above = isNew ? marksOf(record.current()) : [];
         markKey(writing, entry.mark, writing.isTracked && canBeHalf(entry) && !isThere(entry));
         markKeysAbove(writing, above);
-        for (const part of hidden) reset(writing, part, entry, true);
+        for (const part of hidden) reset(writing, part, true);
       });
       return viewOf(writing, entry);
     },
@@ -42,7 +43,7 @@ export function recordView(writing: Writing, record: Entry): RecordView<unknown>
       if (!isThere(entry) && !needsMark(entry)) return;
       writing.transact(() => {
         if (writing.isTracked) noteRemovals(writing, entry);
-        for (const part of [...partsOf(entry), entry.mark]) reset(writing, part, entry);
+        for (const part of [...partsOf(entry), entry.mark]) reset(writing, part);
       });
     },
   };
@@ -69,40 +70,49 @@ function noteRemovals(writing: Writing, entry: Entry): void {
 }
 
 /** Removes everything that this replica has seen of a part below a key. */
-function reset(writing: Writing, entry: Entry, key: Entry, isHidden = false): void {
+function reset(writing: Writing, entry: Entry, isHidden = false): void {
   const { leaf } = entry.shape;
   if (leaf === undefined) {
     const part = entry.part as SequencePart | undefined;
     if (part !== undefined && part.length > 0) writing.edit(entry, () => part.clear());
-  } else if (!isBottom(entry)) {
-    const value = leaf.saved?.(entry) ?? leaf.value(entry);
-    const goesWithItem = leaf.missing && itemsAbove(entry).length > itemsAbove(key.above!).length;
-    const missing = goesWithItem
-      ? leaf.missing!(entry, writing.replica, isHidden || (needsMark(key) && !isThere(key)))
-      : () => value;
-    removeEvents(writing, entry, missing, () => true, isHidden);
-  }
+  } else if (!isBlank(entry))
+    removeEvents(writing, entry, leaf.saved?.(entry) ?? leaf.value(entry), () => true, isHidden);
 }
 
-/** Removes events of a lattice; undo restores the value that is `missing` by then. */
+/** Removes events of a lattice; undo restores the value. */
 function removeEvents(
   writing: Writing,
   entry: Entry,
-  missing: (state: object) => unknown,
-  which: (event: Dot) => boolean,
+  value: unknown,
+  isChosen: (event: Dot) => boolean,
   isHidden: boolean,
 ): void {
-  const dots = entry.shape.dots!;
-  const isOthers = writing.isTracked && !isHidden && hasOthersEvents(entry.current(), writing.replica);
+  const { replica } = writing;
+  const { dots, remove } = entry.shape.leaf!;
+  const isOthers = writing.isTracked && !isHidden && hasOthersEvents(entry.current(), replica);
   restoredForOthers.delete(entry.current());
+  let saved = value;
   writing.change(
     entry.attached(),
-    (state) => apply(dots, state, dots.bottom(), [...dots.dots(state.store)].filter(which)),
+    (state) => {
+      if (!remove) return apply(dots, state, dots.bottom(), [...dots.dots(state.store)].filter(isChosen));
+      const operations = writing.history().size;
+      // A key of a `listOf` is never added again. An inferred counter may be a register, whose readers know no notes.
+      const leavesNotes = !isInList(entry) && !(entry.shape.signature & INFERRED);
+      const [delta, removed] = remove(state, { replica, operations, isChosen, leavesNotes });
+      saved = removed;
+      return delta;
+    },
     describedAs({ entry }, () => {
-      restore(writing, entry, missing(opened(entry.attached())), isHidden);
+      restore(writing, entry, saved, isHidden);
       if (isOthers) restoredForOthers.add(entry.current());
     }),
   );
+}
+
+/** Whether the innermost key of an entry is an item of a `listOf`. */
+function isInList({ isKey, above }: Entry): boolean {
+  return isKey ? above!.above?.shape.isList === true : isInList(above!);
 }
 
 /** Restores a removed value. Undoing the restoration removes only what this replica has written there since. */
@@ -113,13 +123,7 @@ function restore(writing: Writing, entry: Entry, value: unknown, isHidden: boole
   const first = entry.context.next(replica).counter;
   leaf.restore(leaf.view(cell), value, cell, isHidden);
   const isRestored = ({ id, counter }: Dot): boolean => id === replica && counter >= first;
-  const redo = (): void => {
-    // A counter keeps all additions of a replica in one event, which may hold more than the restored value.
-    const shares = leaf.missing && (cell.state.store as readonly Dot[]).filter(isRestored);
-    const removed = shares ? leaf.value({ store: shares }) : value;
-    removeEvents(writing, entry, () => removed, isRestored, isHidden);
-  };
-  writing.addInverse(describedAs({ entry }, redo));
+  writing.addInverse(describedAs({ entry }, () => removeEvents(writing, entry, value, isRestored, isHidden)));
 }
 
 export function checkedKey(key: string): string {

@@ -10,6 +10,7 @@ import { isThere, partsOf } from "../contents/reading.ts";
 import type { SequencePart } from "../contents/sequences.ts";
 import { itemFilter, type Writing } from "../contents/writing.ts";
 import type { Entry } from "../entries/entry.ts";
+import { isEmpty } from "../lattices/lattices.ts";
 import { markRemovers, removersOfAll, removersOfOwn } from "./other-deleters.ts";
 import { shownOrder } from "./shown-order.ts";
 
@@ -297,11 +298,11 @@ class Plan {
       names.add(entry.name);
       const parts = partsOf(entry.current());
       // In a plain record, a count without a text or list may be a new one, which must add up with the restored count.
-      const holdsCounts = isItem || parts.some(({ part }) => part?.length);
-      for (const { key, part, shape, store } of parts) {
-        const isCount = shape.schema.kind === "counter" || shape.schema.kind === "boundedCounter";
-        if (isCount ? holdsCounts && (store as unknown[] | undefined)?.length : part?.length)
-          this.#held.add(key);
+      const mayAddUp = !isItem && !parts.some(({ part }) => part?.length);
+      for (const one of parts) {
+        const { kind } = one.shape.schema;
+        const isCount = kind === "boundedCounter" || (kind === "counter" && !mayAddUp);
+        if (isCount ? !isEmpty(one) : one.part?.length) this.#held.add(one.key);
       }
     }
     for (const { entry, value, hold } of this.#removed)
