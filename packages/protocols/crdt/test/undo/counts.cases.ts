@@ -1,10 +1,11 @@
 // A document's counter counts each addition at most once, and a removal excludes the additions that it has seen.
+import { readFileSync } from "node:fs";
 import test from "ava";
 import { Reader } from "../../src/bytes/reader.ts";
 import { Writer } from "../../src/bytes/writer.ts";
 import { DocumentReplica } from "../../src/document/document-replica.ts";
 import { counterDots } from "../../src/document/leaves/counter-store.ts";
-import { causalCounter, createDocument, decodeDocument, schema } from "../../src/index.ts";
+import { causalCounter, createDocument, decodeDocument, integer, schema } from "../../src/index.ts";
 
 const { record, removeWinsRecord, listOf, counter } = schema;
 
@@ -128,4 +129,22 @@ test("a store of a causalCounter, as in documents of 1.x, keeps its value and by
     t.is(counter().leaf.value({ store }), causalCounter.value(old));
     t.deepEqual(bytesOf(counterDots, store), bytes);
   }
+});
+
+test("a program without the field merges new changes to a counter of 0.3.0, and writes no note into a register", (t) => {
+  const stored = JSON.parse(readFileSync(new URL("../stored/boards.json", import.meta.url), "utf8"));
+  const open = (fields, bytes, replica) => {
+    const card = { ...fields, shared: schema.text() };
+    return decodeDocument(schema.map({ ...card, cards: record(schema.map(card)) }), bytes, { replica });
+  };
+  const bytes = Buffer.from(stored[6][0], "base64");
+  const [page, server] = [open({ a: counter() }, bytes, "page"), open({}, bytes, "server")];
+  for (const by of [1, 2]) page.root.cards.at("k").a.add(by);
+  server.apply(page.takeUpdate());
+  t.deepEqual(open({ a: counter() }, server.encode(), "next").value(), page.value());
+  // The same bytes may be those of a register.
+  const [form, other] = [open({ a: schema.mvRegister(integer) }, bytes, "form"), open({}, bytes, "other")];
+  other.root.cards.delete("k");
+  form.apply(other.takeUpdate());
+  t.deepEqual(form.value().cards, {});
 });

@@ -72,6 +72,9 @@ export function isCustom(signature: number): boolean {
 /** The schema of a part; undefined if the program lacks its type or codec. */
 export function partWith(signature: number): Schema | undefined {
   const codec = codecOf(signature);
+  // An inferred register of integers may be a counter. Only a counter reads the bytes of both.
+  const mayCount = signature & INFERRED && codec === INTEGER && typeOf(signature) === "mvRegister";
+  if (mayCount && makers.has("counter")) return makers.get("counter")!();
   // For JSON, the maker chooses its default codec, because sets have their own.
   return codec < KEY
     ? makers.get(typeOf(signature))?.((codec === JSON_CODEC ? undefined : codecs[codec]) as never)
