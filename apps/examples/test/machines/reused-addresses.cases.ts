@@ -93,7 +93,7 @@ const parts = {
     return { write: () => table.put("key", host.id, wait).catch(() => {}), has };
   },
   async documents(host, use) {
-    const documents = use(await serveDocuments(host, { content, peers: ["a", "b"], keepAll: true }));
+    const documents = use(await serveDocuments(host, { content, peers: ["a", "b"] }));
     const opening = documents.open("doc");
     opening.catch(() => {});
     return {

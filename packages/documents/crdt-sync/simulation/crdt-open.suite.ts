@@ -9,7 +9,7 @@ export const suite: Suite<Site, Call> = {
   name: "crdt-open",
   nodes: [2, 3, 3],
   faults: ["loss", "duplicate", "reorder", "delay", "partition", "crash", "disk-full"],
-  settings: { keepAll: [false, true], copyOnWrite: [false, true, true, true] },
+  settings: { copyOnWrite: [false, true, true, true] },
   calls: 100,
   livenessMs: 60_000,
   node() {

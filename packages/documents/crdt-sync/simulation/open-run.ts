@@ -59,7 +59,7 @@ export class OpenRun implements Script<Site, Call> {
     // A real host reads its epoch from its folder. The simulator's does not go back with a restored disk.
     const epoch = (this.#epochs.get(host.id) ?? 0) + 1;
     this.#epochs.set(host.id, epoch);
-    return openSite(Object.assign(host, { epoch }), this.#ids, this.#plan.settings?.keepAll === true);
+    return openSite(Object.assign(host, { epoch }), this.#ids);
   }
 
   /** The journal is preallocated, so a full disk rarely fails a change, unless overwriting needs room too. */

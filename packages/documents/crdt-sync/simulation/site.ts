@@ -7,8 +7,8 @@ const content = schema.map({ numbers: schema.orSet<number>(), sum: schema.counte
 export type Site = Awaited<ReturnType<typeof openSite>>;
 
 /** A program that adds each number to a set and to a counter, so that the set tells what the counter must be. */
-export async function openSite(host: Host, peers: readonly string[], keepAll: boolean) {
-  const documents = await serveDocuments(host, { content, peers, keepAll });
+export async function openSite(host: Host, peers: readonly string[]) {
+  const documents = await serveDocuments(host, { content, peers });
   const handle = await documents.open("site");
   const read = () =>
     handle.read((root) => ({

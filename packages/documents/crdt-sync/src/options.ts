@@ -64,11 +64,6 @@ export interface ServeOptions {
   readonly origins?: readonly string[];
   /** Host ids of the servers that share these documents, or a function that returns the current ids. Default: none. */
   readonly peers?: readonly string[] | (() => readonly string[]);
-  /**
-   * Replicates all documents from the peers in the background, including closed ones. With false, a new server gets only the
-   * documents that are opened, so replacing the servers one by one can lose all others. Default: true.
-   */
-  readonly keepAll?: boolean;
   /** How long a document stays open after the last client closes it. Default: 10,000. */
   readonly idleMs?: number;
   /**
@@ -123,7 +118,6 @@ export const serveTable: OptionTable<ServeOptions> = {
       "be a list of host ids, or a function that returns such a list",
     ],
   },
-  keepAll: { default: true },
   idleMs: { default: 10_000 },
   forgetAfter: { default: 0, min: 0, whole: true },
   onChange: { default: () => {} },
@@ -147,7 +141,7 @@ export const serveTable: OptionTable<ServeOptions> = {
 };
 
 export function chooseServeOptions(options: ServeOptions): Chosen<ServeOptions> {
-  const chosen = chooseOptions("serveDocuments", options, serveTable);
+  const chosen = chooseOptions("serveDocuments", withoutKeepAll(options), serveTable);
   chooseHistoryOptions(chosen.history);
   refuseAsync("content", chosen.content);
   refuseAsync("peers", chosen.peers);
@@ -157,6 +151,16 @@ export function chooseServeOptions(options: ServeOptions): Chosen<ServeOptions> 
       "forgetAfter cannot be used with peers: servers that discard history at the same time can never be merged again. Remove one of the two options.",
     );
   return { ...chosen, hasRoom: checkedHasRoom(chosen.hasRoom) };
+}
+
+/** `keepAll: true` asks for what servers always do. */
+function withoutKeepAll(options: ServeOptions): ServeOptions {
+  if (!Object.hasOwn(options ?? {}, "keepAll")) return options;
+  const { keepAll = true, ...others } = options as ServeOptions & { readonly keepAll?: unknown };
+  if (keepAll === true) return others;
+  throw new OptionError(
+    "Servers always replicate all documents, so that replacing them loses none. Remove keepAll, and give each server room for all documents.",
+  );
 }
 
 /** A function without `async` can return a promise too. That shows only while a client writes, where no caller could get an error. */

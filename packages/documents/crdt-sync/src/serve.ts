@@ -115,8 +115,8 @@ export async function serveDocuments(
       (document ?? name) === name && (own === undefined || (user ?? own) === own);
     await Promise.all([...clients.connections].map((connection) => connection.reauthorize(isSelected)));
   };
-  const copier =
-    documents.servers && new Copier(host, documents, documents.servers, chosen.keepAll, reauthorize);
+  const copier = documents.servers && new Copier(host, documents, documents.servers, reauthorize);
+  copier?.startPolling();
   const inventory = new Inventory(host.clock, documents);
   const handles = new Handles(host, documents);
 

@@ -82,6 +82,6 @@ function edits(edit: (root: Root, at: number) => void): Call {
 async function documents(fixture: Fixture) {
   const hosts = await fixture.hosts(two);
   return (
-    await Promise.all(hosts.map((host) => serveDocuments(host, { content, peers: two, keepAll: true })))
+    await Promise.all(hosts.map((host) => serveDocuments(host, { content, peers: two })))
   )[0]!;
 }

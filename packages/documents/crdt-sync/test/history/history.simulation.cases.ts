@@ -100,7 +100,7 @@ test("versions survive forgetAfter and a backup", async (t) => {
 });
 
 test("each server has the versions of the others", async (t) => {
-  const { world, ask, write, all } = await start({ history: true, peers: ["n1", "n2"], keepAll: true }, 2);
+  const { world, ask, write, all } = await start({ history: true, peers: ["n1", "n2"] }, 2);
   await write("first");
   const { id } = await ask((history) => history.save("One"));
   await write("second", "n2");

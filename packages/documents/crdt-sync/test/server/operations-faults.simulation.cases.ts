@@ -213,7 +213,7 @@ const operations = {
 
   "a deleted document leaves both servers with all its files": {
     async prepare() {
-      const scene = await open(2, { keepAll: true });
+      const scene = await open(2);
       await scene.world.call("n2", ({ server }) => server.synchronize());
       return scene;
     },

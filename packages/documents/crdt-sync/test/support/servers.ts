@@ -73,7 +73,7 @@ export async function startServers(nodes, start, network) {
 }
 
 /** Puts a server together as `serveDocuments` does, but returns its parts. */
-export async function assemble(plain, { reauthorize, ...options } = {}) {
+export async function assemble(plain, { reauthorize, polls = true, ...options } = {}) {
   const node = watched(plain);
   const { host, pause } = node;
   const chosen = chooseServeOptions({ idleMs: 100, ...options });
@@ -81,8 +81,8 @@ export async function assemble(plain, { reauthorize, ...options } = {}) {
   const documents = new Documents(host, store, chosen, options.onChange && chosen);
   const handlers = {};
   const histories = new Histories(host, documents, handlers, chosen.history);
-  const copier =
-    documents.servers && new Copier(host, documents, documents.servers, chosen.keepAll, reauthorize);
+  const copier = documents.servers && new Copier(host, documents, documents.servers, reauthorize);
+  if (polls) copier?.startPolling();
   const later = (ms, run) => host.clock.wake(host.clock.now() + ms, run);
   const settings = { ...chosen, later, documents, handlers, timeoutMs: 1e9 };
   const authorize = async (_, user) => ({ mayWrite: true, user });

@@ -12,7 +12,6 @@ export const documentsService: ServiceDescription<DocumentServer> = {
     return serveDocuments(host, {
       ...options.documents,
       peers,
-      keepAll: true,
       hasRoom: () => !quotas.disk.isFull,
     });
   },

@@ -39,7 +39,7 @@ export interface ServicesOptions {
     };
   readonly queues?: Omit<QueuesOptions, OwnOption | "folder"> & StateOptions;
   readonly tasks?: TasksOptions;
-  readonly documents?: Omit<ServeOptions, "peers" | "keepAll" | "forgetAfter" | "hasRoom">;
+  readonly documents?: Omit<ServeOptions, "peers" | "forgetAfter" | "hasRoom">;
 }
 
 type Checked = Exclude<keyof ServicesOptions, "store">;

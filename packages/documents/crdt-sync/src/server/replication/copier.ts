@@ -8,7 +8,7 @@ import { timedCall } from "../timed-call.ts";
 import { type ChangesResponse, type ClientSelection, PeerCalls } from "./peer-calls.ts";
 import type { CopySources } from "./repairs.ts";
 
-/** With `keepAll`, how often a server asks each peer for its changes. */
+/** How often a server asks each peer for its changes. */
 const POLL_MS = 5_000;
 const RETRY_MS = 500;
 /** How long the opening of a document waits for peers. */
@@ -47,7 +47,6 @@ export class Copier implements CopySources {
   readonly #host: Host;
   readonly #documents: Documents;
   readonly #peers: () => readonly string[];
-  readonly #keepAll: boolean;
   readonly #calls: PeerCalls;
   readonly #sources = new Map<string, Source>();
   #firstContactByMs: number;
@@ -61,13 +60,11 @@ export class Copier implements CopySources {
     host: Host,
     documents: Documents,
     peers: () => readonly string[],
-    keepAll: boolean,
     reauthorize: (clients: ClientSelection) => Promise<void> = async () => {},
   ) {
     this.#host = host;
     this.#documents = documents;
     this.#peers = peers;
-    this.#keepAll = keepAll;
     this.#calls = new PeerCalls(host, documents, peers, {
       copyFrom: (peer) => this.#copyFrom(peer),
       reauthorize,
@@ -76,7 +73,11 @@ export class Copier implements CopySources {
     documents.tellDeleted = (peer, name) => void this.#calls.askToDelete(peer, name).catch(() => {});
     documents.fetch = (name) => this.#fetch(name);
     documents.repairs.sources = this;
-    if (keepAll || documents.loss.error) this.#schedulePoll(RETRY_MS);
+  }
+
+  /** Begins to copy the changes of the peers in the background. */
+  startPolling(): void {
+    this.#schedulePoll(RETRY_MS);
   }
 
   /**
@@ -241,8 +242,7 @@ export class Copier implements CopySources {
       // A peer may be down. The next poll tries again.
       for (const peer of this.#peers())
         if (!this.#sourceOf(peer).running) this.#copyFrom(peer).catch(() => {});
-      if (this.#documents.loss.error) this.#schedulePoll(RETRY_MS);
-      else if (this.#keepAll) this.#schedulePoll(POLL_MS);
+      this.#schedulePoll(this.#documents.loss.error ? RETRY_MS : POLL_MS);
     });
   }
 

@@ -212,7 +212,6 @@ test("calls: a server that has failed to start or has stopped frees its host, an
     const first = await serveDocuments(host, {
       history: true,
       peers: () => [],
-      keepAll: true,
       onChange() {},
     });
     await first.use("d", (text) => append(text, "words"));

@@ -177,15 +177,18 @@ test("open: an opening that times out leaves no document open", async (t) => {
   });
 });
 
-test("open: the last change of a closed handle reaches a peer, and then the traffic ends", async (t) => {
-  const { world, ask, open, read, bytesTo } = await startNodes(2, { keepAll: false });
+test("open: the last change of a closed handle reaches a peer, and then only the polls remain", async (t) => {
+  const { world, ask, open, read, bytesTo } = await startNodes(2);
   await ask("n1", async ({ server, pause }) => {
     await using site = await server.open("site");
     await pause(500);
     await site.change(hit);
   });
   await world.runFor(30_000);
-  t.is(await bytesTo("n2", () => world.runFor(10_000)), 0);
+  const idle = await startNodes(2);
+  await idle.world.runFor(30_000);
+  const polls = await idle.bytesTo("n2", () => idle.world.runFor(10_000));
+  t.is(await bytesTo("n2", () => world.runFor(10_000)), polls);
   world.crash("n1");
   await open("n2");
   t.is(read("n2", hits), 1);
@@ -226,27 +229,18 @@ for (const [call, winner] of [
       );
   });
 
-test("a server fetches the documents that were closed while it was down, unless keepAll is false", async (t) => {
-  for (const [keepAll, names] of [
-    [undefined, ["other"]],
-    [false, []],
-  ]) {
-    const { world, ask } = await startNodes(2, { keepAll, idleMs: 10 });
-    world.crash("n2");
-    await ask("n1", ({ server }) => server.use("other", ({ root }) => hit(root)));
-    await world.runFor(10_000);
-    world.start("n2");
-    await world.runFor(20_000);
-    const { documents } = await ask("n2", ({ server }) => server.list());
-    t.deepEqual(
-      documents.map(({ name }) => name),
-      names,
-    );
-  }
+test("a server fetches the documents that were closed while it was down", async (t) => {
+  const { world, ask } = await startNodes(2, { idleMs: 10 });
+  world.crash("n2");
+  await ask("n1", ({ server }) => server.use("other", ({ root }) => hit(root)));
+  await world.runFor(10_000);
+  world.start("n2");
+  await world.runFor(20_000);
+  t.like(await ask("n2", ({ server }) => server.list()), { documents: [{ name: "other" }], total: 1 });
 });
 
 test("open: after synchronize, a peer reads the change, even while another peer is down", async (t) => {
-  const { world, peers, ask, open, change, read } = await startNodes(3, { keepAll: true });
+  const { world, peers, ask, open, change, read } = await startNodes(3);
   for (const id of peers) await open(id);
   world.crash("n3");
   await change("n1", hit);

@@ -9,7 +9,7 @@ async function start(nodes, options = {}, network = undefined) {
   const peers = new Set(upTo(nodes, 1).map((number) => `n${number}`));
   const servers = await startServers(
     nodes,
-    (host) => assemble(host, { peers: () => [...peers], keepAll: false, ...options }),
+    (host) => assemble(host, { peers: () => [...peers], polls: false, ...options }),
     network,
   );
   const timed = (id, act) => {

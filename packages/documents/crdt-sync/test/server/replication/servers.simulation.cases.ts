@@ -10,7 +10,7 @@ import { startServers } from "../../support/servers.ts";
 /** Servers in virtual time. Only those in `cluster.peers` share their documents. */
 async function start(options = {}, nodes = 3) {
   const cluster = { peers: ["n1"] };
-  const all = { peers: () => cluster.peers, openMax: 20, keepAll: false, ...options };
+  const all = { peers: () => cluster.peers, openMax: 20, ...options };
   return Object.assign(cluster, await startServers(nodes, (host) => serveDocuments(host, all)));
 }
 
@@ -39,8 +39,8 @@ test("a new server has a document when it is opened, once it is a peer", async (
   );
 });
 
-test("with keepAll, all servers can be replaced one by one [slow]", async (t) => {
-  const cluster = await start({ keepAll: true, idleMs: 1 }, 2);
+test("all servers can be replaced one by one [slow]", async (t) => {
+  const cluster = await start({ idleMs: 1 }, 2);
   const { ask, world, restart } = cluster;
   // More than one page of changes, and more than may be open.
   const all = Array.from({ length: 105 }, (_, i) => `d${100 + i}`);
@@ -145,7 +145,7 @@ test("a new server waits for a first answer of its peers before it calls a docum
 });
 
 test("a deleted document stays deleted: after restarts, on a server that was down, and in backups", async (t) => {
-  const cluster = await start({ keepAll: true });
+  const cluster = await start();
   const { ask, world, restart } = cluster;
   cluster.peers = ["n1", "n2", "n3"];
   for (const name of ["gone", "kept"]) await ask("n1", write(name, `words of ${name}`));

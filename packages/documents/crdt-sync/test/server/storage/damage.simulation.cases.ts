@@ -33,7 +33,7 @@ async function start(nodes: number, options: ServeOptions = {}) {
       harms.delete(host.id);
       const warn = (text: string): void => void said.push(`${host.id}: ${text}`);
       const health = new NodeHealth({ clock: host.clock, warn });
-      const all = { peers: () => [...alive], keepAll: true, ...options };
+      const all = { peers: () => [...alive], ...options };
       return serveDocuments(withHost(host, { health, warn }), all).then(
         (server) => ({ server, disk: host.disk, health }),
         (error: Error) => {
