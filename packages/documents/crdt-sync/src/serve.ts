@@ -40,7 +40,7 @@ export interface DocumentServer extends AsyncDisposable {
   readonly upgrade: (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
   /**
    * Opens a document for server-side code, which can read and modify it while `act` runs. Resolves with the
-   * result of `act` once the changes have been queued for the disk and for the clients. Annotate the parameter of `act` with the
+   * result of `act` once the changes are on this server's disk. After a disk error, they may still count. Annotate the parameter of `act` with the
    * type of the content, such as `Text` or `Document<typeof schema>`.
    */
   use<T, C extends Content = Content>(document: string, act: (content: C) => T | Promise<T>): Promise<T>;
@@ -134,8 +134,7 @@ export async function serveDocuments(
         try {
           return await act(shared.source.pin() as never);
         } finally {
-          // An update that changes nothing visible has no event.
-          shared.forwardOwnChanges();
+          await shared.storeOwnChanges();
         }
       }),
     async reauthorize(which = {}, wait = {}) {

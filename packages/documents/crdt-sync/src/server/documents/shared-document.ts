@@ -1,4 +1,5 @@
 import type { ApplyReport } from "@coterie/crdt";
+import { StoppedError } from "@coterie/node-kit";
 import { mayKeepHistory, readsCompact } from "../../catch-up.ts";
 import type { Content } from "../../content.ts";
 import type { Recorder } from "../../history/recorder.ts";
@@ -192,6 +193,18 @@ export class SharedDocument {
     this.#broadcast(update, portable);
     this.#hooks.changed(portable);
     void this.#store(portable);
+  }
+
+  /** Resolves once the program's changes so far are on disk. Rejects if the document was closed before that. */
+  async storeOwnChanges(): Promise<void> {
+    if (this.failure !== undefined) throw this.failure;
+    if (this.isClosed && this.source.take() !== undefined)
+      throw new StoppedError(`The document ${this.name} was closed before the change was stored.`, {
+        mayCommit: true,
+      });
+    // An update that changes nothing visible has no event.
+    this.forwardOwnChanges();
+    await this.#stored;
   }
 
   #apply(update: Uint8Array, from?: Sender): ApplyReport & { readonly storing: Promise<void> | undefined } {
