@@ -97,9 +97,9 @@ export class RequestError extends Error {
 /** The values of `RefusedError.code`. */
 export type RefusedCode =
   /**
-   * `authorize` denied access to the document, or a client with read-only access sent a change.
+   * `authorize` denied access to the document, or a client with read-only access sent a change. A server without `authorize` denies all clients that are not local.
    * - May have happened: not applicable
-   * - What to do: Sign in again or grant the user access to the document, then call `room.retry()`. The browser keeps the unsent changes.
+   * - What to do: Sign in again, grant the user access to the document, or give the server `authorize`. Then call `room.retry()`. The browser keeps the unsent changes.
    */
   | "forbidden"
   /**

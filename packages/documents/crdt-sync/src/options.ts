@@ -52,7 +52,7 @@ export interface ServeOptions {
   /**
    * Called each time a client opens a document. Returns the client's access rights, or `undefined` to deny access. If the function throws
    * or takes more than 15 seconds, the client retries.
-   * Default: every client may write.
+   * Default: clients on the server's machine may write, unless they come through a proxy. All others are denied.
    */
   readonly authorize?: (
     visit: Visit,

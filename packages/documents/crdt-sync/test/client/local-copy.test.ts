@@ -203,7 +203,7 @@ needs(
 )(
   "behind nginx, the site's own pages connect, and other pages and a missing upgrade are reported",
   async (t) => {
-    const { port: server, host } = await serve(t, temporaryFolder(t));
+    const { port: server, host } = await serve(t, temporaryFolder(t), { authorize: () => "write" });
     const warnings: string[] = [];
     Object.assign(host, { warn: (text: string) => warnings.push(text) });
     const port = await startNginx(t, server, Number(new URL(t.context.address).port));

@@ -33,6 +33,8 @@ export interface ConnectionSettings {
   readonly documents: Documents;
   /** Returns the client's rights to a document; undefined if it may not open it. */
   readonly authorize: (document: string, token: string) => Promise<AccessRights | undefined>;
+  /** The reason that a denied client gets, if more is known than that it has no rights. */
+  readonly denial?: string | undefined;
   readonly handlers?: Handlers;
   readonly hasRoom?: () => boolean;
   readonly messageBytesMax: number;
@@ -249,8 +251,7 @@ export class Connection {
     try {
       const granted = await this.#authorize(document, token);
       if (!isOpen()) return;
-      if (granted === undefined)
-        return this.#refuse(room, true, "forbidden", `This page may not open ${document}.`);
+      if (granted === undefined) return this.#deny(room, document);
       const { mayWrite, user, isOpenToAll } = granted;
       this.#send({ kind: "present", room, replica: isOpenToAll ? "" : replica, state: "", user });
       if (version.length === 0) {
@@ -308,6 +309,10 @@ export class Connection {
         (failure: unknown) => isOpen() && this.#refuseJoin(room, document, failure),
       );
     }
+  }
+
+  #deny(room: number, document: string): void {
+    this.#refuse(room, true, "forbidden", this.#settings.denial ?? `This page may not open ${document}.`);
   }
 
   #refuseJoin(room: number, document: string, error: unknown): void {

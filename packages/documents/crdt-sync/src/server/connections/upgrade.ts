@@ -1,7 +1,7 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import type { Chosen, Host } from "@coterie/node-kit";
-import { SILENCE_MS_MAX, WebSocketAcceptor } from "@coterie/node-kit/web-server";
+import { isLocalRequest, isLoopback, SILENCE_MS_MAX, WebSocketAcceptor } from "@coterie/node-kit/web-server";
 import type { WebSocket } from "ws";
 import type { ServeOptions } from "../../options.ts";
 import { CHECKED_PROTOCOL, PROTOCOL, VERSION_PREFIX } from "../../wire/handshake.ts";
@@ -14,6 +14,9 @@ import type { Handlers } from "./requests.ts";
 /** The log names at most this many addresses of refused clients. */
 const REFUSED_ADDRESSES_MAX = 100;
 
+const NOT_LOCAL =
+  "The document server has no authorize, so it serves only clients on its own machine that use no proxy. Pass authorize to it. To let every client write, pass () => \"write\".";
+
 /** Accepts the WebSockets of clients. */
 export class ClientSockets {
   readonly connections: Set<Connection> = new Set();
@@ -25,6 +28,7 @@ export class ClientSockets {
   readonly #refused = new Set<RefusedConnection>();
   readonly #refusedAddresses = new Set<string>();
   #hasWarnedOfGrant = false;
+  #hasWarnedOfRemote = false;
 
   /** `isOpenToAll`: the server has no `authorize`. */
   constructor(
@@ -64,9 +68,15 @@ export class ClientSockets {
   #open(socket: WebSocket, request: IncomingMessage): void {
     const offered = offeredVersion(request);
     if (offered === undefined) return this.#refuse(socket, request);
+    const isDenied = this.#isOpenToAll && !isLocalClient(request);
+    if (isDenied && !this.#hasWarnedOfRemote)
+      this.#host.warn(`A client was denied. ${NOT_LOCAL} This is reported once.`);
+    this.#hasWarnedOfRemote ||= isDenied;
     const connection = new Connection(wrapSocket(socket), {
       ...this.#settings,
-      authorize: (document, token) => this.#accessRights(document, token, request),
+      denial: isDenied ? NOT_LOCAL : undefined,
+      authorize: async (document, token) =>
+        isDenied ? undefined : this.#accessRights(document, token, request),
     });
     this.connections.add(connection);
     connection.welcome(offered);
@@ -132,6 +142,16 @@ export class ClientSockets {
       expiresInMs,
     };
   }
+}
+
+/** Whether a handshake, whose origin is allowed, comes straight from this machine. */
+function isLocalClient({ headers, rawHeaders, httpVersion, socket }: IncomingMessage): boolean {
+  const { origin, connection, ...others } = headers;
+  // A page of a development server has another port.
+  if (origin !== undefined && !isLoopback(URL.parse(origin)?.hostname ?? "")) return false;
+  // Node's own WebSocket sends `connection: upgrade` like nginx. But nginx writes `Host` with a capital letter.
+  const isNode = rawHeaders[0] === "host" && rawHeaders.includes("connection");
+  return isLocalRequest({ headers: isNode ? others : { ...others, connection }, httpVersion, socket });
 }
 
 /** Undefined for a client of 1.x, which offers no version. */
