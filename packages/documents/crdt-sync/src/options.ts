@@ -25,6 +25,8 @@ export interface Grant {
   readonly rights: "write" | "read";
   /** Sent to the other clients as `user`. Unlike the state that a client sets itself, this name can be trusted. */
   readonly user?: string;
+  /** Whether the client may see earlier versions, authors and deleted content. Default: true with `"write"`, false with `"read"`. */
+  readonly history?: boolean;
   /** How long the grant is valid, for example until the token expires. The client then rejoins with a new token. Default: no limit. */
   readonly expiresInMs?: number;
 }

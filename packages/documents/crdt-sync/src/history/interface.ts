@@ -26,7 +26,7 @@ export interface HistoryWait {
 
 /**
  * The history of a served document. `Value` is `string` for a text, and the type of `value()` for a document. All methods throw
- * `RequestError`: `not-found` if the server does not keep the version, `forbidden` if a reader calls a method for writers, and
+ * `RequestError`: `not-found` if the server does not keep the version, `forbidden` if the grant does not allow the call, and
  * `invalid` for an invalid argument or a server without the option `history`.
  */
 export interface DocumentHistory<Value = unknown> {

@@ -91,7 +91,7 @@ export class Histories {
 
   async #handle(
     method: keyof Requests,
-    { document, user, mayWrite, body }: ClientRequest,
+    { document, user, mayWrite, mayReadHistory = mayWrite, body }: ClientRequest,
     opened?: (shared: SharedDocument) => void,
   ): Promise<Uint8Array> {
     const keeper = this.#keeper;
@@ -105,6 +105,11 @@ export class Histories {
       throw new RequestError(
         "forbidden",
         `This page may only read ${document}, so it cannot ${method} versions.`,
+      );
+    if (!mayReadHistory)
+      throw new RequestError(
+        "forbidden",
+        `This page may not read the history of ${document}. To allow that, let authorize return history: true.`,
       );
     const parsed = parse(body);
     return this.#documents.use(document, (shared) => {

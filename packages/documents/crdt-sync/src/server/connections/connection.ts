@@ -21,12 +21,16 @@ const NOT_APPLIED = "The server cannot apply this page's changes yet. The page s
 /** A client's rights to a document, and its user. */
 export interface AccessRights {
   readonly mayWrite: boolean;
+  /** Default: `mayWrite`. */
+  readonly mayReadHistory?: boolean;
   readonly user: string;
   /** Whether the server has no `authorize`, and therefore no users. */
   readonly isOpenToAll?: boolean;
   /** After this time, the client must join again. */
   readonly expiresInMs?: number | undefined;
 }
+
+const readsHistory = (rights: AccessRights): boolean => rights.mayReadHistory ?? rights.mayWrite;
 
 export interface ConnectionSettings {
   readonly later: Later;
@@ -145,7 +149,11 @@ export class Connection {
       if (!isSelected(document, granted?.user)) continue;
       // A call of `authorize` that is still running may have read the old rights.
       const current = granted && (await this.#authorize(document, token).catch(() => undefined));
-      const isSame = current && current.mayWrite === granted.mayWrite && current.user === granted.user;
+      const isSame =
+        current &&
+        current.mayWrite === granted.mayWrite &&
+        current.user === granted.user &&
+        readsHistory(current) === readsHistory(granted);
       if (this.#rooms.get(number) !== room) continue;
       room.cancelNewExpiry?.();
       if (!isSame) this.#endGrant(number);
@@ -182,7 +190,13 @@ export class Connection {
     const { member, mayWrite } = found.open;
     this.#requests.add(
       request.method,
-      { document: found.document, user: member.user, mayWrite, body: request.body },
+      {
+        document: found.document,
+        user: member.user,
+        mayWrite,
+        mayReadHistory: !member.isDeniedHistory,
+        body: request.body,
+      },
       {
         isWanted: () => this.#rooms.get(room) === found,
         send: (reply) => this.#send({ kind: "reply", room, id, ...reply }),
@@ -266,7 +280,7 @@ export class Connection {
         (shared) => {
           if (!isOpen()) return;
           asked = shared;
-          const member = this.#createMember(room, replica, user, shared);
+          const member = this.#createMember(room, replica, granted, shared);
           const update = shared.join(member, version, summary) ?? new Uint8Array();
           opening.open = { shared, member, mayWrite };
           this.#sentHistory.delete(room);
@@ -296,7 +310,10 @@ export class Connection {
       );
     } catch (error) {
       if (!isOpen()) return;
-      if (!(error instanceof HistoryForgottenError)) return this.#refuseJoin(room, document, error);
+      // The archive has text that was deleted later. Only a writer needs it: a reader's page loads the document afresh.
+      const { granted } = opening;
+      if (!(error instanceof HistoryForgottenError && granted && (granted.mayWrite || readsHistory(granted))))
+        return this.#refuseJoin(room, document, error);
       const content = asked?.content;
       await documents.discardedHistory(document).then(
         (history) => {
@@ -331,10 +348,11 @@ export class Connection {
     this.#refuse(room, false, "unavailable", "The page was offline for a long time and joins again.");
   }
 
-  #createMember(room: number, replica: string, user: string, shared: SharedDocument): Member {
+  #createMember(room: number, replica: string, granted: AccessRights, shared: SharedDocument): Member {
     return {
       replica,
-      user,
+      user: granted.user,
+      isDeniedHistory: !readsHistory(granted),
       update: (update) => this.#forward(room, shared, update),
       presence: (replica, state, user) =>
         this.#forwardPresence({ kind: "present", room, replica, state, user }),
@@ -391,7 +409,8 @@ export class Connection {
     const behind = [...this.#behind];
     this.#behind.clear();
     for (const [room, version] of behind) {
-      const update = this.#rooms.get(room)?.open?.shared.source.since(version);
+      const open = this.#rooms.get(room)?.open;
+      const update = open?.shared.since(open.member, version);
       if (update !== undefined) this.#send({ kind: "update", room, update });
     }
     for (const late of this.#latePresences.values()) for (const message of late.values()) this.#send(message);
@@ -422,7 +441,7 @@ export class Connection {
 function contentMismatch(error: CrdtError): string {
   const { message } = error;
   if (error instanceof HistoryForgottenError)
-    return `The server lacks the discarded history that it needs to merge this page's copy, as after an import. Save the page's changes elsewhere, call deleteKept(name), and open the document with new content. (${message})`;
+    return `The server lacks the discarded history that it needs to merge this page's copy, as after an import, or the page may not read that history. Save the page's changes elsewhere, call deleteKept(name), and open the document with new content. (${message})`;
   if (error instanceof LimitExceededError)
     return `The document has reached a limit on the server. ${message} Split it into several documents.`;
   return `The server cannot read this page's data or the stored document. Check that the server's option content matches what this page has opened. If it does, the data on the server or in this browser may have been stored with an incompatible schema. (${message})`;

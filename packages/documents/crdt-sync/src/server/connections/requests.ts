@@ -6,6 +6,8 @@ export interface ClientRequest {
   readonly document: string;
   readonly user: string;
   readonly mayWrite: boolean;
+  /** Default: `mayWrite`. */
+  readonly mayReadHistory?: boolean;
   readonly body: Uint8Array;
 }
 

@@ -3,7 +3,7 @@ import type { Duplex } from "node:stream";
 import type { Chosen, Host } from "@coterie/node-kit";
 import { isLocalRequest, isLoopback, SILENCE_MS_MAX, WebSocketAcceptor } from "@coterie/node-kit/web-server";
 import type { WebSocket } from "ws";
-import type { ServeOptions } from "../../options.ts";
+import type { Grant, ServeOptions } from "../../options.ts";
 import { CHECKED_PROTOCOL, PROTOCOL, VERSION_PREFIX } from "../../wire/handshake.ts";
 import type { Socket } from "../../wire/outbox.ts";
 import type { Documents } from "../documents/documents.ts";
@@ -15,7 +15,7 @@ import type { Handlers } from "./requests.ts";
 const REFUSED_ADDRESSES_MAX = 100;
 
 const NOT_LOCAL =
-  "The document server has no authorize, so it serves only clients on its own machine that use no proxy. Pass authorize to it. To let every client write, pass () => \"write\".";
+  'The document server has no authorize, so it serves only clients on its own machine that use no proxy. Pass authorize to it. To let every client write, pass () => "write".';
 
 /** Accepts the WebSockets of clients. */
 export class ClientSockets {
@@ -123,7 +123,12 @@ export class ClientSockets {
   ): Promise<AccessRights | undefined> {
     const grant = await this.#options.authorize({ document, token, request });
     if (!grant) return undefined;
-    const { rights, user = "", expiresInMs } = typeof grant === "string" ? { rights: grant } : grant;
+    const {
+      rights,
+      user = "",
+      history,
+      expiresInMs,
+    }: Grant = typeof grant === "string" ? { rights: grant } : grant;
     if (rights !== "write" && rights !== "read") {
       if (!this.#hasWarnedOfGrant)
         this.#host.warn(
@@ -137,6 +142,7 @@ export class ClientSockets {
     // Programs without types pass numeric ids.
     return {
       mayWrite: rights === "write",
+      mayReadHistory: (history ?? rights === "write") === true,
       user: String(user ?? ""),
       isOpenToAll: this.#isOpenToAll,
       expiresInMs,

@@ -4,6 +4,7 @@ import { mayKeepHistory, readsCompact } from "../../catch-up.ts";
 import type { Content } from "../../content.ts";
 import type { Recorder } from "../../history/recorder.ts";
 import type { Sender } from "../../history/witness.ts";
+import { ErasedCopy } from "./erased-copy.ts";
 import type { PackedContent } from "./packing.ts";
 
 /** A client that has the document open. */
@@ -11,6 +12,8 @@ export interface Member {
   readonly replica: string;
   /** User name returned by `authorize`. */
   readonly user: string;
+  /** Whether the client must get no deleted content. */
+  readonly isDeniedHistory?: boolean;
   /** Receives an update from others. */
   update(update: Uint8Array): void;
   /** Receives the presence state of another client; empty when that client has left. */
@@ -62,6 +65,8 @@ export class SharedDocument {
   readonly #compact = new WeakSet<Sender>();
   /** Presence states by replica, of members here and on other servers. */
   readonly #presences = new Map<string, Presence>();
+  /** Exists while the content keeps history, and a member may not read it. */
+  #erased: ErasedCopy | undefined;
   /** The number of updates that are being written to disk, and one promise for all of them. */
   #writes = 0;
   #stored: Promise<void> | undefined;
@@ -109,8 +114,9 @@ export class SharedDocument {
   join(member: Member, version: Uint8Array, summary?: Uint8Array): Uint8Array | undefined {
     this.forwardOwnChanges();
     const other = { version, summary };
-    const whole = mayKeepHistory(other) ? this.recorder?.wholeFor(version) : undefined;
-    const missing = whole ?? this.source.missingIn(other, true);
+    const erased = this.#erasedFor(member);
+    const whole = !erased && mayKeepHistory(other) ? this.recorder?.wholeFor(version) : undefined;
+    const missing = erased ? erased.missingIn(other) : (whole ?? this.source.missingIn(other, true));
     if (readsCompact(this.source, other)) this.#compact.add(member);
     const { replica } = member;
     // Usually this is the same client, whose old connection has not timed out yet.
@@ -124,10 +130,17 @@ export class SharedDocument {
     return missing;
   }
 
+  /** The changes that a member lacks. */
+  since(member: Member, version: Uint8Array): Uint8Array | undefined {
+    return (this.#erasedFor(member) ?? this.source).since(version);
+  }
+
   leave(member: Member): void {
     if (this.#members.get(member.replica) !== member) return;
     this.setMemberPresence(member, "");
     this.#members.delete(member.replica);
+    if (member.isDeniedHistory && !this.#members.values().some((other) => other.isDeniedHistory))
+      this.#erased = undefined;
     if (this.members === 0) this.#hooks.membersChanged();
   }
 
@@ -233,6 +246,12 @@ export class SharedDocument {
     }
   }
 
+  #erasedFor({ isDeniedHistory }: Member): ErasedCopy | undefined {
+    if (!isDeniedHistory || this.recorder === undefined) return undefined;
+    this.#erased ??= new ErasedCopy(() => this.content);
+    return this.#erased;
+  }
+
   #store(update: Uint8Array): Promise<void> {
     const storing = this.#hooks.store(update);
     this.#writes++;
@@ -247,8 +266,11 @@ export class SharedDocument {
   }
 
   #broadcast(update: Uint8Array, portable: Uint8Array, from?: Sender): void {
+    const erased = this.#erased?.follow(portable);
     for (const member of this.#members.values())
-      if (member !== from) member.update(this.#compact.has(member) ? update : portable);
+      if (member === from) continue;
+      else if (erased && member.isDeniedHistory) member.update(erased);
+      else member.update(this.#compact.has(member) ? update : portable);
     for (const observer of this.#observers) observer.changed();
   }
 }
