@@ -128,12 +128,6 @@ export type RefusedCode =
    */
   | "limit"
   /**
-   * The local copy that the client has loaded does not belong to the user who is signed in.
-   * - May have happened: not applicable
-   * - What to do: Reload the web page. Set the `account` option so that each user has a separate local copy.
-   */
-  | "account"
-  /**
    * The document was deleted on the server. The browser deletes its local copy too.
    * - May have happened: not applicable
    * - What to do: Close the room and tell the user that the document was deleted.

@@ -139,7 +139,7 @@ test("a server with history decodes a copy for a return only if that leaves out 
 
 test.serial("the browser's copy of a large document is combined when its updates outgrow it", async (t) => {
   using world = new Pages();
-  const { x, y } = (await visit(world, fresh(), { keep: "k" })).content.root.at("card");
+  const { x, y } = (await visit(world, fresh(), { keep: "k", account: null })).content.root.at("card");
   await cost(world, () => y.set("y".repeat(400_000)));
   for (let count = 0; count < 250; count++) await cost(world, () => x.set(count));
   t.true(world.browser.kept.length > 250);
@@ -210,7 +210,7 @@ test.serial(
     };
     const mine = fresh();
     mine.assign(cards(150, { done: true }));
-    const pages = [await visit(world, mine), await visit(world, fresh(), { keep: "k" })];
+    const pages = [await visit(world, mine), await visit(world, fresh(), { keep: "k", account: null })];
     for (const { content } of pages) await cost(world, () => content.root.at(uuid(1)).title.insert(0, "a"));
     const stored = () => server.do(() => server.store.read("notes"));
     const { whole, updates } = await stored();

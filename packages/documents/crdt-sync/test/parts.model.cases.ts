@@ -178,7 +178,7 @@ test.serial(
           const { applied, held } = content.apply(update);
           return applied > 0 ? "changed" : held > 0 ? "pending" : "known";
         };
-        const copy = new LocalCopy(store, "d", true);
+        const copy = new LocalCopy(store, "d");
         const hooks = { loaded() {}, changed() {}, isConnected: () => false, mayShow: () => true };
         return { content, local: new LocalSync({ content, copy, link: {}, apply, ...hooks }) };
       };

@@ -37,7 +37,7 @@ async function run(steps) {
   /** Words that a page has reported as stored, or that are still in an open page. */
   const safe = new Set();
   const open = (who) => ({
-    ...world.open(`page ${opened++}`, who < 2 ? {} : { keep: "app" }),
+    ...world.open(`page ${opened++}`, who < 2 ? {} : { keep: "app", account: null }),
     words: [],
   });
   const pages = [0, 1, 2, 3].map(open);

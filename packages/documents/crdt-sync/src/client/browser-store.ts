@@ -3,21 +3,16 @@ import type { KeptDocument } from "./interface.ts";
 const STORE = "updates";
 const OF_DOCUMENT = "document";
 
-/** The page's user, as named by the server: empty if the server gives no name, null if the server has no `authorize`. */
-export type User = string | null;
-
-/** A stored entry may have neither `server` nor `user`. */
-interface Entry {
+/** The oldest entries have no `server`. */
+export interface Entry {
   readonly document: string;
   readonly update: Uint8Array;
   readonly server?: string;
-  readonly user?: User;
   /** The keys of entries whose changes the server has stored. An entry that no entry names counts as unsent. */
   readonly confirmed?: readonly number[];
 }
 
 interface WriteOptions {
-  readonly user: User | undefined;
   readonly instead: Iterable<number>;
   /** Asked just before the write, because the document may have been deleted while the write was waiting. */
   readonly isWanted: () => boolean;
@@ -107,17 +102,12 @@ export class BrowserStore {
   }
 
   /** Stores an update that replaces the entries `instead`. Resolves with the new entry's key once the update is durable. */
-  async write(
-    document: string,
-    update: Uint8Array,
-    { user, instead, isWanted }: WriteOptions,
-  ): Promise<number> {
+  async write(document: string, update: Uint8Array, { instead, isWanted }: WriteOptions): Promise<number> {
     const [replaced, generation] = [[...instead], this.#generation];
-    const entry: Entry = { document, update, server: this.#server, ...(user === undefined ? {} : { user }) };
+    const entry: Entry = { document, update, server: this.#server };
     let added: number | undefined;
     const key = await this.#transact("readwrite", async (store) => {
-      if (this.#isDeleted || !isWanted())
-        throw new Error("The browser's copy was deleted, and is no longer kept.");
+      this.#demandWanted(isWanted);
       if (generation === this.#generation) for (const old of replaced) store.delete(old);
       added = await resultOf(store.add(entry) as IDBRequest<number>);
       // Recorded before the transaction ends, because a deletion by another tab may be announced in the meantime.
@@ -130,6 +120,20 @@ export class BrowserStore {
     });
     for (const old of replaced) this.#written.delete(old);
     return key;
+  }
+
+  /** Stores the updates of another store's entries, all or none. */
+  addAll(entries: readonly Entry[], isWanted: () => boolean): Promise<void> {
+    return this.#transact("readwrite", async (store) => {
+      this.#demandWanted(isWanted);
+      for (const { document, update } of entries) store.add({ document, update, server: this.#server });
+    });
+  }
+
+  remove(entries: readonly StoredUpdate[]): Promise<void> {
+    return this.#transact("readwrite", async (store) => {
+      for (const { key } of entries) store.delete(key);
+    });
   }
 
   /** Records that the server has the changes of these entries. Rewrites only the last one that still exists. */
@@ -145,28 +149,29 @@ export class BrowserStore {
     });
   }
 
-  /** Lists the documents that have entries of the selected users, by name. Those in `marked` count as unsent. */
-  async list(isSelected: (user: User | undefined) => boolean, marked: string[]): Promise<KeptDocument[]> {
+  /** Lists the documents that have selected entries, by name. */
+  async list(isSelected: (entry: Entry) => boolean = () => true): Promise<KeptDocument[]> {
     const sizes = new Map<string, number>();
     const unconfirmed = new Map<IDBValidKey, string>();
-    await this.#scan("readonly", ({ document, update, user, confirmed = [] }, { key }) => {
-      if (isSelected(user)) {
+    await this.#scan("readonly", (entry, { key }) => {
+      const { document, update, confirmed = [] } = entry;
+      if (isSelected(entry)) {
         sizes.set(document, (sizes.get(document) ?? 0) + update.length);
         unconfirmed.set(key, document);
       }
       for (const earlier of confirmed) unconfirmed.delete(earlier);
     });
-    const unsent = new Set([...marked, ...unconfirmed.values()]);
+    const unsent = new Set(unconfirmed.values());
     return [...sizes.keys()]
       .sort()
       .map((name) => ({ name, bytes: sizes.get(name)!, hasUnsent: unsent.has(name) }));
   }
 
   /** Deletes all documents, or one. This page and other tabs store nothing more, or nothing more of their open rooms. */
-  async delete(document?: string): Promise<void> {
+  async delete(document?: string, isSelected: (entry: Entry) => boolean = () => true): Promise<void> {
     this.#stop(document);
     await this.#scan("readwrite", (entry, cursor) => {
-      if (entry.document === (document ?? entry.document)) cursor.delete();
+      if (entry.document === (document ?? entry.document) && isSelected(entry)) cursor.delete();
     });
     if (typeof BroadcastChannel !== "function") return;
     // Uses a new channel, because `this.#tabs` closes together with the client.
@@ -207,6 +212,11 @@ export class BrowserStore {
   /** Entries without a server belong to the first server that opens the document. */
   #isOurs({ server = this.#server }: Entry): boolean {
     return server === this.#server;
+  }
+
+  #demandWanted(isWanted: () => boolean): void {
+    if (this.#isDeleted || !isWanted())
+      throw new Error("The browser's copy was deleted, and is no longer kept.");
   }
 
   #stop(document?: string): void {

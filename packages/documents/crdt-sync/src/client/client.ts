@@ -1,6 +1,7 @@
 import { InvalidArgumentError } from "@coterie/crdt";
 import type { Content } from "../content.ts";
 import { RefusedError } from "../errors.ts";
+import { SharedCopies } from "../legacy/shared-copies.ts";
 import { BrowserStore, type StoreLost } from "./browser-store.ts";
 import type { KeptDocument, RetryableRoom, Room } from "./interface.ts";
 import { Link } from "./link.ts";
@@ -12,11 +13,8 @@ export interface ConnectOptions {
   readonly token?: string | (() => string | Promise<string>);
   /** Name of a browser database for copies of the documents, so that they open offline and unsent changes are not lost. */
   readonly keep?: string;
-  /**
-   * Permanent id of the signed-in user. Each account has its own copies. Without an id, a copy is shown once the server has
-   * granted access to the document. If no server can be reached, the copy is shown to any user of the browser.
-   */
-  readonly account?: string | undefined;
+  /** Permanent id of the signed-in user, or `null` if no user is signed in. Each account has its own copies. Required with `keep`. */
+  readonly account?: string | null | undefined;
   /**
    * With `keep`, whether to ask the browser not to evict the local copies. Firefox prompts the user. Default: ask at
    * the first change that is made offline.
@@ -37,8 +35,8 @@ export interface DocumentClient extends Disposable {
    */
   open(name: string, content: Content, options?: OpenOptions): Room;
   /**
-   * Deletes this browser's copies of the server's documents. Without `account`, deletes only the copies made without an
-   * account. Call it at sign-out. Changes that the server has not stored are lost. Clients in all tabs stop keeping copies.
+   * Deletes the account's copies of the server's documents. Call it at sign-out. Changes that the server has not stored are lost.
+   * Clients in all tabs stop keeping copies.
    */
   deleteKept(): Promise<void>;
 }
@@ -46,10 +44,7 @@ export interface DocumentClient extends Disposable {
 /** The client that `connectDocuments` returns. */
 export interface DocumentConnection extends DocumentClient {
   open(name: string, content: Content, options?: OpenOptions): RetryableRoom;
-  /**
-   * Lists this browser's copies of the server's documents. Without `account`, a copy of a named user is listed only while the
-   * server has named that user for an open room.
-   */
+  /** Lists the account's copies of the server's documents. */
   listKept(): Promise<KeptDocument[]>;
   /**
    * With a name, deletes only that document's copy. Its open rooms, in all tabs, stay connected and stop keeping a copy. Without
@@ -63,19 +58,20 @@ const closingIn = new WeakMap<IDBFactory, Map<LocalCopy, { place: string; name: 
 
 /**
  * Connects to a document server, and reconnects when the connection is lost. `url` may be relative to the page. Throws
- * `InvalidArgumentError` if `account` is not a string or is empty.
+ * `InvalidArgumentError` if `account` is invalid, or is missing although `keep` is set.
  */
 export function connectDocuments(url: string, options: ConnectOptions = {}): DocumentConnection {
   const rooms = new Map<number, OpenRoom>();
   const address = addressOf(url);
   const { keep, account } = options;
-  if (account !== undefined && (typeof account !== "string" || account === ""))
+  const isAccount = account === null || (typeof account === "string" && account !== "");
+  if (!isAccount && (account !== undefined || keep !== undefined))
     throw new InvalidArgumentError(
-      "account must be a non-empty string: the id of the signed-in user. Omit it if the user is unknown.",
+      "account must be the id of the signed-in user as a non-empty string, or null if no user is signed in. keep needs it, so that no user sees another's local copies.",
     );
   const server = serverOf(address);
   // Each account has its own database.
-  const database = account === undefined ? keep : JSON.stringify(["coterie", keep, account]);
+  const database = JSON.stringify(["coterie", keep, account]);
   let isStoring = keep !== undefined && typeof indexedDB !== "undefined";
   const place = JSON.stringify([database, server]);
   if (isStoring && !closingIn.has(indexedDB)) closingIn.set(indexedDB, new Map());
@@ -98,9 +94,8 @@ export function connectDocuments(url: string, options: ConnectOptions = {}): Doc
       if (isForGood) copy.stop();
       else copy.forgetKeys();
   };
-  const store = isStoring ? new BrowserStore(database!, server, storeLost) : undefined;
-  const channelOf = (name: string) => (user: string) =>
-    JSON.stringify(["coterie", database, server, account === undefined ? user : "", name]);
+  const store = isStoring ? new BrowserStore(database, server, storeLost) : undefined;
+  const old = store && new SharedCopies(keep!, server, store, account !== null);
   let isPersistent: boolean | undefined;
   let hasRequested = false;
   const checkPersistence = async (mayRequest: boolean): Promise<void> => {
@@ -117,9 +112,6 @@ export function connectDocuments(url: string, options: ConnectOptions = {}): Doc
     },
     closed() {
       for (const room of rooms.values()) room.disconnected();
-    },
-    unreachable() {
-      for (const room of rooms.values()) room.local?.serverUnreachable();
     },
     received(message) {
       rooms.get(message.room)?.receive(message);
@@ -141,16 +133,23 @@ export function connectDocuments(url: string, options: ConnectOptions = {}): Doc
         );
       const own = number++;
       const writes = isStoring ? finishWrites(name) : [];
-      const earlier = writes.length > 0 ? Promise.all(writes) : undefined;
+      const oldCopy = isStoring
+        ? old?.prepare(name).then((exists) => (exists ? (user: string) => old.claim(name, user) : undefined))
+        : undefined;
       const copy =
-        store && isStoring ? new LocalCopy(store, name, account !== undefined, earlier) : undefined;
+        store && isStoring ? new LocalCopy(store, name, Promise.all([oldCopy, ...writes])) : undefined;
+      const hasTabs = isStoring && typeof BroadcastChannel === "function";
       const room = new OpenRoom({
         number: own,
         name,
         content,
         token: () => (typeof token === "function" ? token() : (token ?? "")),
         copy,
-        channel: isStoring && typeof BroadcastChannel === "function" ? channelOf(name) : undefined,
+        channel: hasTabs ? JSON.stringify(["coterie", database, server, "", name]) : undefined,
+        oldCopy,
+        identified(user) {
+          if (old) old.user = user;
+        },
         link,
         written() {
           const isOnlyCopy = isStoring && link.isUnreachable;
@@ -170,24 +169,28 @@ export function connectDocuments(url: string, options: ConnectOptions = {}): Doc
     async listKept() {
       const open = roomsOf();
       await Promise.all(finishWrites());
-      const isShown = (user: unknown): boolean =>
-        account !== undefined || typeof user !== "string" || open.some((room) => room.local?.user === user);
       // After a failed write, the entries do not show the room's changes.
       const failed = open.filter((room) => room.local?.writer.problem && !room.status.isStored);
-      return (
-        store?.list(
-          isShown,
-          failed.map(({ name }) => name),
-        ) ?? []
-      );
+      const all = new Map<string, KeptDocument>();
+      // An import adds the new entries before it removes the old ones. So this order misses none.
+      for (const { name, bytes, hasUnsent } of store
+        ? [...(await old!.list()), ...(await store.list())]
+        : []) {
+        const known = all.get(name) ?? { bytes: 0, hasUnsent: failed.some((room) => room.name === name) };
+        all.set(name, { name, bytes: known.bytes + bytes, hasUnsent: known.hasUnsent || hasUnsent });
+      }
+      return [...all.keys()].sort().map((name) => all.get(name)!);
     },
-    // As the listener of a button, this function gets an event.
-    deleteKept: async (document) => store?.delete(typeof document === "string" ? document : undefined),
+    async deleteKept(document) {
+      // As the listener of a button, this function gets an event.
+      const name = typeof document === "string" ? document : undefined;
+      await Promise.all([store?.delete(name), old?.delete(name)]);
+    },
     [Symbol.dispose]() {
       for (const room of [...rooms.values()]) room[Symbol.dispose]();
       link.close();
       // Until then, the store must hear of deletions in other tabs.
-      void Promise.all(finishWrites()).then(() => store?.close());
+      void Promise.all(finishWrites()).then(() => Promise.all([store?.close(), old?.close()]));
     },
   };
 }

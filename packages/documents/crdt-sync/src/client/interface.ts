@@ -36,7 +36,7 @@ export interface Room extends Disposable {
 
 /** The room that `open` returns. */
 export interface RetryableRoom extends Room {
-  /** Clears `status.error` and joins again at once, with a new token. Has no effect after the codes `account` and `deleted`. */
+  /** Clears `status.error` and joins again at once, with a new token. Has no effect after the code `deleted`. */
   retry(): void;
 }
 

@@ -10,8 +10,6 @@ const MESSAGE_BYTES_MAX = 1 << 28;
 export interface LinkEvents {
   opened(): void;
   closed(): void;
-  /** The connection could not be opened. */
-  unreachable(): void;
   received(message: ToClient & { readonly room: number }): void;
   /** The server rejects this program's messages. */
   failed(reason: string): void;
@@ -177,7 +175,6 @@ export class Link {
     this.#outbox = this.#inbox = this.presenceBytesMax = undefined;
     this.isOpen = false;
     if (wasOpen) this.#events.closed();
-    else this.#events.unreachable();
   }
 }
 

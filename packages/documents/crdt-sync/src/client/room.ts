@@ -5,7 +5,6 @@ import { type Content, onChange, sourceOf, totalOf } from "../content.ts";
 import { RefusedError, SyncProblemError } from "../errors.ts";
 import { UnsentChanges } from "../unsent.ts";
 import type { ToClient } from "../wire/messages.ts";
-import type { User } from "./browser-store.ts";
 import { epochOf } from "./epochs.ts";
 import type { RetryableRoom, Status } from "./interface.ts";
 import { Joiner } from "./joiner.ts";
@@ -24,6 +23,10 @@ export interface RoomParts {
   readonly token: () => string | Promise<string>;
   readonly copy: LocalCopy | undefined;
   readonly channel?: LocalParts["channel"];
+  /** Resolves with a function if the browser has a copy of 1.x. It imports that copy, given the user that the server has named. */
+  readonly oldCopy?: Promise<((user: string) => Promise<void>) | undefined> | undefined;
+  /** Called when the server has named this client's user. */
+  readonly identified?: (user: string) => void;
   readonly link: Link;
   /** Called when the program has changed the document. */
   readonly written?: () => void;
@@ -75,6 +78,9 @@ export class OpenRoom implements RetryableRoom {
   #hasRejoined = false;
   /** The epoch to which the updates of the server, the copy and the tabs have led. */
   #epoch: number;
+  /** Set until the server has granted access. The copy must be loaded before the server's document, which may be of a later epoch. */
+  #importOldCopy: ((user: string) => Promise<void>) | undefined;
+  #user = "";
   #isAccessQuery = false;
   /** The refusal of an outdated copy, while the client asks for the whole document. */
   #outdated: RefusedError | undefined;
@@ -109,8 +115,12 @@ export class OpenRoom implements RetryableRoom {
         changed: () => this.updateStatus(),
         isConnected: () => this.#isConnected,
         isStored: () => this.status.isStored,
-        mayShow: () => !this.#isForbidden,
       });
+    void parts.oldCopy?.then((importOldCopy) => {
+      this.#importOldCopy = importOldCopy;
+      // The browser's database was too slow for the first join.
+      if (importOldCopy && this.#hasSentJoin) this.join();
+    });
     this.#joiner = new Joiner({
       token: parts.token,
       ready: this.local?.ready,
@@ -159,7 +169,7 @@ export class OpenRoom implements RetryableRoom {
 
   retry(): void {
     const code = (this.#error as RefusedError | undefined)?.code;
-    if (this.#isClosed || this.#isConnected || code === "account" || code === "deleted") return;
+    if (this.#isClosed || this.#isConnected || code === "deleted") return;
     // The room's requests have failed. A second `leave` tells the server not to run those that it still holds.
     if (this.#error !== undefined) this.#parts.link.send({ kind: "leave", room: this.#parts.number });
     this.#error = undefined;
@@ -177,7 +187,6 @@ export class OpenRoom implements RetryableRoom {
     this.losses++;
     this.#suspend("idle");
     this.onReply?.(undefined);
-    this.local?.serverUnreachable();
   }
 
   receive(message: ToClient): void {
@@ -185,7 +194,7 @@ export class OpenRoom implements RetryableRoom {
     if (message.kind === "joined") {
       // The refusal of an earlier join has already scheduled the next one.
       if (this.#phase === "refused") return;
-      if (this.#isAccessQuery) this.#accessGranted();
+      if (this.#isAccessQuery) void this.#accessGranted();
       else if (this.#outdated) this.#reload(message, this.#outdated);
       else this.#joined(message);
     } else if (message.kind === "update") this.#receiveUpdate(message.update, "server");
@@ -195,8 +204,7 @@ export class OpenRoom implements RetryableRoom {
       this.updateStatus();
     } else if (message.kind === "present") {
       const { replica, state, user } = message;
-      if (replica === "") this.#identified(null);
-      else if (replica === this.#parts.content.replica) this.#identified(user);
+      if (replica === this.#parts.content.replica) this.#identified(user);
       else this.others.update(replica, state, user);
     } else if (message.kind === "refused") this.#refused(message);
     else if (message.kind === "reply") this.onReply?.(message);
@@ -274,11 +282,11 @@ export class OpenRoom implements RetryableRoom {
   }
 
   #sendJoin(token: string): void {
-    const { link, number, name, content, copy } = this.#parts;
+    const { link, number, name, content } = this.#parts;
     // The server closes the connection of a client that joins twice.
     this.#leave();
     this.#phase = "joining";
-    this.#isAccessQuery = copy?.isWithheld === true;
+    this.#isAccessQuery = this.#importOldCopy !== undefined;
     const version = this.#isAccessQuery
       ? ACCESS_QUERY
       : this.#outdated
@@ -306,10 +314,12 @@ export class OpenRoom implements RetryableRoom {
     this.#hasSentJoin = false;
   }
 
-  /** Called when the server has let this client open the document. Applies the user's copy, and joins. */
-  #accessGranted(): void {
+  /** Called when the server has let this client open the document. Loads the user's copy of 1.x, and joins. */
+  async #accessGranted(): Promise<void> {
     this.#isAccessQuery = false;
-    this.local?.showOwn();
+    await this.#importOldCopy?.(this.#user);
+    await this.local?.loadMore();
+    this.#importOldCopy = undefined;
     this.join();
   }
 
@@ -323,11 +333,9 @@ export class OpenRoom implements RetryableRoom {
     this.join();
   }
 
-  #identified(user: User): void {
-    if (this.local?.identify(user) !== false) return;
-    this.#isForbidden = true;
-    const reason = "This page shows another user's copy of the document. Reload the page.";
-    this.fail(new RefusedError("account", reason));
+  #identified(user: string): void {
+    this.#user = user;
+    this.#parts.identified?.(user);
   }
 
   #joined(server: ToClient & { readonly kind: "joined" }): void {
@@ -525,7 +533,6 @@ export class OpenRoom implements RetryableRoom {
     // If this fails, the next page that opens the document deletes the copy.
     if (code === "deleted") this.#parts.copy?.delete().catch(() => {});
     this.fail(this.#error);
-    this.local?.showOwn();
   }
 
   /** Called when the document becomes unavailable. */

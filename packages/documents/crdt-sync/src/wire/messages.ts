@@ -47,7 +47,7 @@ export type ToClient =
   | { readonly kind: "stored"; readonly room: number; readonly number: number }
   /**
    * The presence state of a client; empty when the client has left. A message with the receiver's own replica id names the
-   * receiver's user. An empty replica id means that the server has no `authorize`.
+   * receiver's user.
    */
   | {
       readonly kind: "present";

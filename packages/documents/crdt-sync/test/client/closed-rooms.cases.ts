@@ -73,7 +73,7 @@ test.serial("a room does not clear the mark for an entry that it has not read or
   // Another tab stores a change whose predecessor is missing.
   const text = createText({ replica: "old" });
   const [, update] = [..."ab"].map((letter) => text.insert(0, letter) ?? text.takeUpdate());
-  const [database] = world.browser.databases.values();
+  const [database] = world.browser.stores.values();
   database.entries.set(database.next++, { document: "notes", update, server: "ws://s/" });
   write(page, " two");
   await is(world, page, "isStored");
@@ -91,7 +91,7 @@ test.serial("a disconnected room that reads another tab's change is no longer st
   page.setOffline(true);
   const text = createText({ replica: "tab" });
   text.insert(0, "x");
-  const [database] = world.browser.databases.values();
+  const [database] = world.browser.stores.values();
   database.entries.set(database.next++, { document: "notes", update: text.takeUpdate(), server: "ws://s/" });
   await world.runFor(100);
   world.browser.closeAll();

@@ -90,7 +90,7 @@ test.serial("a copy made by an earlier version belongs to the server that first 
   const text = createText({ replica: "old" });
   text.insert(0, "from long ago");
   const entry = { document: "notes", update: text.updateSince(new Map()) };
-  world.browser.databases.set("app", { entries: new Map([[1, entry]]), next: 2, open: new Set() });
+  world.browser.stores.set("app", { entries: new Map([[1, entry]]), next: 2, open: new Set() });
   await one.stop();
   const found = world.open("found", { ...kept, server: "one" });
   t.true(await shows(world, found, "from long ago"));

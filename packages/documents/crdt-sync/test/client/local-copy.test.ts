@@ -40,7 +40,7 @@ const program = `
   Object.assign(window, {
     begin(url, options) {
       const text = createText({ replica: Math.random().toString(36).slice(2, 10) });
-      const client = connectDocuments(url, { keep: "app", ...options });
+      const client = connectDocuments(url, { keep: "app", account: null, ...options });
       Object.assign(window, { text, client, room: client.open("notes", text) });
     },
     reopen() {

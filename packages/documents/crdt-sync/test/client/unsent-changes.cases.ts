@@ -58,7 +58,10 @@ for (const [kind, { content, create, bodyOf }] of Object.entries(kinds)) {
     test.serial(`a ${kind} is saved and kept after ${way}`, async (t) => {
       using world = new Pages();
       const server = await new Server(world, "s", { content }).start();
-      const [page, other] = [await open(world, "page", { keep: "k" }), await open(world, "other")];
+      const [page, other] = [
+        await open(world, "page", { keep: "k", account: null }),
+        await open(world, "other"),
+      ];
       change(page, other);
       t.true(await world.until(() => page.text() === "ab" && page.room.status.isStored));
       await world.until(() => page.room.status.isKept);
@@ -66,7 +69,7 @@ for (const [kind, { content, create, bodyOf }] of Object.entries(kinds)) {
       for (const one of [page, other]) one.kill();
       t.is(await afterCrash(world, server), "ab");
       world.isOffline = true;
-      t.is((await open(world, "offline", { keep: "k" })).text(), "ab");
+      t.is((await open(world, "offline", { keep: "k", account: null })).text(), "ab");
     });
 
   test.serial(

@@ -5,7 +5,7 @@ import { Inbox } from "../../src/wire/outbox.ts";
 import { Server } from "./pages.ts";
 
 export const byToken = async (_, user) => (user === "" ? undefined : { mayWrite: true, user });
-export const kept = { keep: "app" };
+export const kept = { keep: "app", account: null };
 
 export async function served(world, options = {}, id = "s") {
   return new Server(world, id, options).start();

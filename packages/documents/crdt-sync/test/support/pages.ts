@@ -275,7 +275,7 @@ class TabChannel {
 
 /** The part of IndexedDB that the client uses. A transaction takes effect when it completes. */
 class Browser {
-  databases = new Map();
+  stores = new Map();
   isFull = false;
   /** How long it takes to open a database. */
   openMs = 0.1;
@@ -287,15 +287,19 @@ class Browser {
 
   /** All stored updates. */
   get kept() {
-    return [...this.databases.values()].flatMap(({ entries }) => [...entries.values()]);
+    return [...this.stores.values()].flatMap(({ entries }) => [...entries.values()]);
+  }
+
+  async databases() {
+    return [...this.stores.keys()].map((name) => ({ name }));
   }
 
   open(name) {
     const request = {};
     this.#world.later(this.openMs, () => {
-      const isNew = !this.databases.has(name);
-      if (isNew) this.databases.set(name, { entries: new Map(), next: 1, open: new Set() });
-      const database = this.databases.get(name);
+      const isNew = !this.stores.has(name);
+      if (isNew) this.stores.set(name, { entries: new Map(), next: 1, open: new Set() });
+      const database = this.stores.get(name);
       request.result = this.#connect(database);
       if (isNew) request.onupgradeneeded?.();
       request.onsuccess();
@@ -305,23 +309,22 @@ class Browser {
 
   /** Closes all databases without telling the pages, as phones do. */
   closeAll() {
-    for (const { open } of this.databases.values())
-      for (const { connection } of [...open]) connection.close();
+    for (const { open } of this.stores.values()) for (const { connection } of [...open]) connection.close();
   }
 
   /** Deletes everything, as a browser does when the disk is full. */
   clear() {
-    for (const { open } of this.databases.values())
+    for (const { open } of this.stores.values())
       for (const { connection, by } of open) this.#world.later(0, () => connection.onclose?.(), by);
-    this.databases.clear();
+    this.stores.clear();
   }
 
   /** Deletes the databases, as the program itself can do. */
   deleteAll() {
-    for (const { open } of this.databases.values())
+    for (const { open } of this.stores.values())
       for (const { connection, by } of open)
         this.#world.later(0, () => connection.onversionchange?.({ newVersion: null }), by);
-    this.databases.clear();
+    this.stores.clear();
   }
 
   #connect(database) {
@@ -329,7 +332,7 @@ class Browser {
     const connection = {
       createObjectStore: () => ({ createIndex() {} }),
       transaction: () => {
-        if (!isOpen || ![...this.databases.values()].includes(database))
+        if (!isOpen || ![...this.stores.values()].includes(database))
           throw new Error("The database is closed.");
         return this.#transaction(database);
       },
@@ -428,7 +431,7 @@ const defaults = {
   presenceBytesMax: 1_000,
   roomsMax: 10,
   timeoutMs: 60_000,
-  authorize: async () => ({ mayWrite: true, user: "", isOpenToAll: true }),
+  authorize: async () => ({ mayWrite: true, user: "" }),
 };
 
 /** A document server with its disk. */

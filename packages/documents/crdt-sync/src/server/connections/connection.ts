@@ -24,8 +24,6 @@ export interface AccessRights {
   /** Default: `mayWrite`. */
   readonly mayReadHistory?: boolean;
   readonly user: string;
-  /** Whether the server has no `authorize`, and therefore no users. */
-  readonly isOpenToAll?: boolean;
   /** After this time, the client must join again. */
   readonly expiresInMs?: number | undefined;
 }
@@ -266,8 +264,8 @@ export class Connection {
       const granted = await this.#authorize(document, token);
       if (!isOpen()) return;
       if (granted === undefined) return this.#deny(room, document);
-      const { mayWrite, user, isOpenToAll } = granted;
-      this.#send({ kind: "present", room, replica: isOpenToAll ? "" : replica, state: "", user });
+      const { mayWrite, user } = granted;
+      this.#send({ kind: "present", room, replica, state: "", user });
       if (version.length === 0) {
         this.#rooms.delete(room);
         return this.#send({ kind: "joined", room, mayWrite, version, update: version });

@@ -144,7 +144,6 @@ export class ClientSockets {
       mayWrite: rights === "write",
       mayReadHistory: (history ?? rights === "write") === true,
       user: String(user ?? ""),
-      isOpenToAll: this.#isOpenToAll,
       expiresInMs,
     };
   }
