@@ -117,16 +117,22 @@ export class Handle implements Shared {
     try {
       const room = client.open(this.name, this.content);
       this.#room = room;
-      this.#stopStatus = room.onStatus(() => {
-        this.status.invalidate();
-        this.#changed(this);
-      });
+      let awaited: Promise<void> | undefined;
       const loaded = (): void => {
         this.#isLoaded = true;
         this.status.invalidate();
       };
-      // The status has the reason why a document cannot be loaded.
-      room.loaded.then(loaded, () => {});
+      // The room has a new promise once an error has cleared. The status has the reason why a document cannot be loaded.
+      const awaitLoaded = (): void => {
+        if (awaited !== room.loaded) room.loaded.then(loaded, awaitLoaded);
+        awaited = room.loaded;
+      };
+      this.#stopStatus = room.onStatus(() => {
+        awaitLoaded();
+        this.status.invalidate();
+        this.#changed(this);
+      });
+      awaitLoaded();
     } catch (error) {
       this.#openError = error as Error;
     }

@@ -230,7 +230,7 @@ export type RequestCode =
    */
   | "timeout"
   /**
-   * The room was closed before the request completed.
+   * The room was closed before the request completed, or before the document had loaded.
    * - May have happened: yes
    * - What to do: Open the room again. If the request modifies data, check whether it succeeded before you repeat it.
    */

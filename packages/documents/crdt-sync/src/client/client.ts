@@ -30,8 +30,8 @@ export interface OpenOptions {
 /** A connection to a document server. */
 export interface DocumentClient extends Disposable {
   /**
-   * Shares a text or document under a name until the room is closed. Throws `InvalidArgumentError` for a rich text that
-   * is not part of a document.
+   * Shares a text or document under a name until the room is closed. Throws `InvalidArgumentError` if the client is closed, and
+   * for a rich text that is not part of a document.
    */
   open(name: string, content: Content, options?: OpenOptions): Room;
   /**
@@ -106,6 +106,7 @@ export function connectDocuments(url: string, options: ConnectOptions = {}): Doc
   };
   if (isStoring) void checkPersistence(options.persist === true);
   let number = 0;
+  let isClosed = false;
   const link = new Link(address, {
     opened() {
       for (const room of rooms.values()) room.join();
@@ -126,6 +127,7 @@ export function connectDocuments(url: string, options: ConnectOptions = {}): Doc
   });
   return {
     open(name, content, { token = options.token } = {}) {
+      if (isClosed) throw new InvalidArgumentError("This client was closed. Call connectDocuments again.");
       // The types accept a rich text as a text, but the server would reject its first change.
       if ("runs" in content)
         throw new InvalidArgumentError(
@@ -187,6 +189,7 @@ export function connectDocuments(url: string, options: ConnectOptions = {}): Doc
       await Promise.all([store?.delete(name), old?.delete(name)]);
     },
     [Symbol.dispose]() {
+      isClosed = true;
       for (const room of [...rooms.values()]) room[Symbol.dispose]();
       link.close();
       // Until then, the store must hear of deletions in other tabs.

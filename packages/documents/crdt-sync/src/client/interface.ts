@@ -27,7 +27,10 @@ export interface Room extends Disposable {
   readonly status: Status;
   /** Calls `listener` whenever `status` changes; returns a function that removes the listener. */
   onStatus(listener: (status: Status) => void): () => void;
-  /** Resolves once the document is loaded from this browser's copy or from the server. */
+  /**
+   * Resolves once the document is loaded from this browser's copy or from the server. Rejects with `status.error`, or with the
+   * code `closed`, if the room fails or closes first. Once the error has cleared, this property is a new promise.
+   */
   readonly loaded: Promise<void>;
   /** The other clients that have the document open. */
   // biome-ignore lint/suspicious/noExplicitAny: each application has its own type of state.

@@ -2,13 +2,14 @@ import type { ApplyReport, SyncSource } from "@coterie/crdt";
 import { addListener, reportListenerError } from "@coterie/node-kit/web-client";
 import { missingIn, readsCompact, SNAPSHOT_OPERATIONS_MIN, summaryOf } from "../catch-up.ts";
 import { type Content, onChange, sourceOf, totalOf } from "../content.ts";
-import { RefusedError, SyncProblemError } from "../errors.ts";
+import { RefusedError, RequestError, SyncProblemError } from "../errors.ts";
 import { UnsentChanges } from "../unsent.ts";
 import type { ToClient } from "../wire/messages.ts";
 import { epochOf } from "./epochs.ts";
 import type { RetryableRoom, Status } from "./interface.ts";
 import { Joiner } from "./joiner.ts";
 import type { Link } from "./link.ts";
+import { Loading } from "./loading.ts";
 import type { LocalCopy } from "./local-copy.ts";
 import { type Applied, type LocalParts, LocalSync } from "./local-sync.ts";
 import { emptyVersion, isIncluded, mayReload, type Reloadable } from "./outdated.ts";
@@ -40,7 +41,6 @@ const ACCESS_QUERY = new Uint8Array();
 
 /** Synchronizes one document with the server. */
 export class OpenRoom implements RetryableRoom {
-  readonly loaded: Promise<void>;
   readonly others: RemotePresences = new RemotePresences(() => this.#sendPresence(true));
   /** Receives the server's replies, and undefined when the room is closed or the connection is lost. Set by `requestIn`. */
   onReply: ((reply: (ToClient & { readonly kind: "reply" }) | undefined) => void) | undefined;
@@ -69,7 +69,7 @@ export class OpenRoom implements RetryableRoom {
   #hasSentJoin = false;
   /** Joins that had no reply when their connection was lost. Each may still arrive, and replace this client's later join. */
   #lostJoins = 0;
-  #resolveLoaded: () => void = () => {};
+  readonly #loading = new Loading();
   /** Whether the server may lack changes that were not sent, or whose reply was lost. */
   #isBehind = true;
   #isSendScheduled = false;
@@ -94,9 +94,6 @@ export class OpenRoom implements RetryableRoom {
     this.#unsent = new UnsentChanges(parts.content);
     this.#epoch = epochOf(parts.content);
     this.#stop = onChange(parts.content, () => this.#scheduleSend());
-    this.loaded = new Promise((resolve) => {
-      this.#resolveLoaded = resolve;
-    });
     const { copy } = parts;
     this.local =
       copy &&
@@ -110,7 +107,7 @@ export class OpenRoom implements RetryableRoom {
           this.#isBehind ||= hasChanged;
           if (hasChanged && this.#isConnected) this.#markBehind();
           else this.updateStatus();
-          this.#resolveLoaded();
+          this.#loading.finish();
         },
         changed: () => this.updateStatus(),
         isConnected: () => this.#isConnected,
@@ -136,6 +133,10 @@ export class OpenRoom implements RetryableRoom {
   /** Vue puts no proxy, which cannot reach private fields, around an object with its own tag. */
   get [Symbol.toStringTag](): string {
     return "Room";
+  }
+
+  get loaded(): Promise<void> {
+    return this.#loading.promise;
   }
 
   get name(): string {
@@ -251,12 +252,19 @@ export class OpenRoom implements RetryableRoom {
     const { problem } = this.#parts.link;
     const isRefusal = problem instanceof RefusedError;
     const isSent = !this.#isSendScheduled;
+    const error = this.#error ?? (isRefusal ? problem : undefined);
+    // The browser's copy may still load the document.
+    if (error)
+      void Promise.resolve(this.local?.ready).then(
+        () => this.#status.value.error && this.#loading.fail(error),
+      );
+    else if (!this.#isClosed) this.#loading.resume();
     this.#status.set({
       isConnected: this.#isConnected,
       isStored: isSent && !this.#isBehind && this.#unstored.isEmpty,
       isKept: isSent && this.local?.isKept === true,
       mayWrite: this.#mayWrite,
-      error: this.#error ?? (isRefusal ? problem : undefined),
+      error,
       problem:
         (isRefusal ? undefined : problem) ??
         this.#joinProblem ??
@@ -278,6 +286,9 @@ export class OpenRoom implements RetryableRoom {
     this.#parts.closed();
     this.#isConnected = false;
     this.#status.correct({ isConnected: false });
+    this.#loading.fail(
+      this.#error ?? new RequestError("closed", "The room was closed before it had loaded."),
+    );
     this.onReply?.(undefined);
   }
 
@@ -371,7 +382,7 @@ export class OpenRoom implements RetryableRoom {
     this.#noticeSuccess();
     this.#sendPresence();
     this.updateStatus();
-    this.#resolveLoaded();
+    this.#loading.finish();
   }
 
   /** A join has succeeded only once the changes are stored. Otherwise a full disk would make the client send them without a pause. */
