@@ -149,6 +149,12 @@ export class BrowserStore {
     });
   }
 
+  /** Returns a function that confirms entries later, unless the database may have been cleared in the meantime. */
+  confirmerOf(keys: readonly number[]): () => Promise<unknown> {
+    const generation = this.#generation;
+    return async () => keys.length > 0 && generation === this.#generation && this.confirm(keys);
+  }
+
   /** Lists the documents that have selected entries, by name. */
   async list(isSelected: (entry: Entry) => boolean = () => true): Promise<KeptDocument[]> {
     const sizes = new Map<string, number>();

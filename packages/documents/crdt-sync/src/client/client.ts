@@ -7,6 +7,7 @@ import type { KeptDocument, RetryableRoom, Room } from "./interface.ts";
 import { Link } from "./link.ts";
 import { LocalCopy } from "./local-copy.ts";
 import { OpenRoom } from "./room.ts";
+import { Uploader } from "./uploader.ts";
 
 export interface ConnectOptions {
   /** Token passed to the server's `authorize`, or a function that returns a new token for each connection. Default: empty. */
@@ -89,7 +90,8 @@ export function connectDocuments(url: string, options: ConnectOptions = {}): Doc
   ];
   const storeLost: StoreLost = (isForGood, document) => {
     if (isForGood && document === undefined) isStoring = false;
-    for (const room of roomsOf(document)) room.local?.storeLost(isForGood);
+    for (const room of roomsOf(document)) room.storeLost(isForGood);
+    if (isForGood) uploader.discard(document);
     for (const copy of closingOf(document))
       if (isForGood) copy.stop();
       else copy.forgetKeys();
@@ -110,12 +112,14 @@ export function connectDocuments(url: string, options: ConnectOptions = {}): Doc
   const link = new Link(address, {
     opened() {
       for (const room of rooms.values()) room.join();
+      void uploader.connected();
     },
     closed() {
+      uploader.disconnected();
       for (const room of rooms.values()) room.disconnected();
     },
     received(message) {
-      rooms.get(message.room)?.receive(message);
+      (rooms.get(message.room) ?? uploader).receive(message);
     },
     diagnosed() {
       for (const room of rooms.values()) room.updateStatus();
@@ -125,6 +129,20 @@ export function connectDocuments(url: string, options: ConnectOptions = {}): Doc
       for (const room of rooms.values()) room.fail(new RefusedError("invalid", reason));
     },
   });
+  /** The tokens of documents that were opened with their own. */
+  const tokens = new Map<string, ConnectOptions["token"]>();
+  const uploader = new Uploader({
+    link,
+    store,
+    old,
+    nextNumber: () => number++,
+    tokenOf: (name) => tokenFrom(tokens.get(name) ?? options.token),
+    isOpen: (name) => roomsOf(name).some((room) => room.local !== undefined),
+  });
+  const beforeUnload = (event: Event): void => {
+    if (uploader.held.size > 0 || roomsOf().some((room) => room.hasUnsaved)) event.preventDefault();
+  };
+  globalThis.addEventListener?.("beforeunload", beforeUnload);
   return {
     open(name, content, { token = options.token } = {}) {
       if (isClosed) throw new InvalidArgumentError("This client was closed. Call connectDocuments again.");
@@ -141,11 +159,11 @@ export function connectDocuments(url: string, options: ConnectOptions = {}): Doc
       const copy =
         store && isStoring ? new LocalCopy(store, name, Promise.all([oldCopy, ...writes])) : undefined;
       const hasTabs = isStoring && typeof BroadcastChannel === "function";
-      const room = new OpenRoom({
+      const room: OpenRoom = new OpenRoom({
         number: own,
         name,
         content,
-        token: () => (typeof token === "function" ? token() : (token ?? "")),
+        token: () => tokenFrom(token),
         copy,
         channel: hasTabs ? JSON.stringify(["coterie", database, server, "", name]) : undefined,
         oldCopy,
@@ -157,10 +175,19 @@ export function connectDocuments(url: string, options: ConnectOptions = {}): Doc
           const isOnlyCopy = isStoring && link.isUnreachable;
           if (isOnlyCopy && options.persist === undefined && !hasRequested) void checkPersistence(true);
         },
-        closed() {
+        closed(update) {
           rooms.delete(own);
           if (copy) closing?.set(copy, { place, name });
-          void copy?.idle().then(() => closing?.delete(copy));
+          const isUnsent = !room.status.isStored;
+          if (isUnsent && token !== options.token) tokens.set(name, token);
+          else if (token === options.token) tokens.delete(name);
+          const held = update && { document: name, update };
+          if (held) uploader.held.add(held);
+          void Promise.resolve(copy?.idle()).then(() => {
+            if (copy) closing?.delete(copy);
+            if (held && room.local?.writer.isComplete) uploader.held.delete(held);
+            if (isUnsent) uploader.add(name);
+          });
         },
       });
       rooms.set(own, room);
@@ -186,10 +213,13 @@ export function connectDocuments(url: string, options: ConnectOptions = {}): Doc
     async deleteKept(document) {
       // As the listener of a button, this function gets an event.
       const name = typeof document === "string" ? document : undefined;
+      uploader.discard(name);
       await Promise.all([store?.delete(name), old?.delete(name)]);
     },
     [Symbol.dispose]() {
       isClosed = true;
+      globalThis.removeEventListener?.("beforeunload", beforeUnload);
+      uploader.close();
       for (const room of [...rooms.values()]) room[Symbol.dispose]();
       link.close();
       // Until then, the store must hear of deletions in other tabs.
@@ -206,6 +236,10 @@ async function askForPersistence(mayRequest: boolean): Promise<boolean> {
     // Pages without HTTPS have no `navigator.storage`, and workers have no `persist`.
     return false;
   }
+}
+
+function tokenFrom(token: ConnectOptions["token"]): string | Promise<string> {
+  return typeof token === "function" ? token() : (token ?? "");
 }
 
 function addressOf(url: string): string {

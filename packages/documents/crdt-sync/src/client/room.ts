@@ -11,6 +11,7 @@ import { Joiner } from "./joiner.ts";
 import type { Link } from "./link.ts";
 import { Loading } from "./loading.ts";
 import type { LocalCopy } from "./local-copy.ts";
+import { encodeAll, isEmpty } from "./local-copy-writer.ts";
 import { type Applied, type LocalParts, LocalSync } from "./local-sync.ts";
 import { emptyVersion, isIncluded, mayReload, type Reloadable } from "./outdated.ts";
 import { RemotePresences } from "./presences.ts";
@@ -31,7 +32,8 @@ export interface RoomParts {
   readonly link: Link;
   /** Called when the program has changed the document. */
   readonly written?: () => void;
-  readonly closed: () => void;
+  /** `unsent` has the changes that neither the server nor the browser has stored yet, if the server may accept them. */
+  readonly closed: (unsent?: Uint8Array) => void;
 }
 
 /** Delay before joining again when updates are missing, because the updates often arrive by themselves. */
@@ -72,6 +74,10 @@ export class OpenRoom implements RetryableRoom {
   readonly #loading = new Loading();
   /** Whether the server may lack changes that were not sent, or whose reply was lost. */
   #isBehind = true;
+  /** Whether the program has made changes since the room was last stored. */
+  #hasOwnChanges: boolean;
+  /** The server's version at the last join. */
+  #joinedAt: Uint8Array | undefined;
   #isSendScheduled = false;
   #isRejoinScheduled = false;
   /** Whether the client has joined again because the last reply to joining could not be applied yet. */
@@ -93,6 +99,7 @@ export class OpenRoom implements RetryableRoom {
     this.#source = sourceOf(parts.content);
     this.#unsent = new UnsentChanges(parts.content);
     this.#epoch = epochOf(parts.content);
+    this.#hasOwnChanges = !isEmpty(parts.content);
     this.#stop = onChange(parts.content, () => this.#scheduleSend());
     const { copy } = parts;
     this.local =
@@ -155,6 +162,19 @@ export class OpenRoom implements RetryableRoom {
     if (receiving && this.#status.value.isKept) this.#status.correct({ isKept: false });
     if (receiving?.isLocal && this.#status.value.isStored) this.#status.correct({ isStored: false });
     return this.#status.value;
+  }
+
+  /** Whether closing the page would lose changes that were made in it. */
+  get hasUnsaved(): boolean {
+    const { isStored, isKept, error } = this.status;
+    const isDeleted = (error as RefusedError | undefined)?.code === "deleted";
+    return (this.#hasOwnChanges || this.#unsent.exist) && !isStored && !isKept && !isDeleted;
+  }
+
+  /** Called when the browser's copy may have been deleted. `isForGood`: the program has discarded it, with its changes. */
+  storeLost(isForGood: boolean): void {
+    if (isForGood) this.#hasOwnChanges = false;
+    this.local?.storeLost(isForGood);
   }
 
   onStatus(listener: (status: Status) => void): () => void {
@@ -272,24 +292,39 @@ export class OpenRoom implements RetryableRoom {
         this.#presenceProblem ??
         this.local?.problem,
     });
-    if (this.#status.value.isStored) this.local?.confirmLater();
+    if (!this.#status.value.isStored) return;
+    this.#hasOwnChanges = false;
+    this.local?.confirmLater();
   }
 
   [Symbol.dispose](): void {
     if (this.#isClosed) return;
     this.#send();
+    // A status listener may have closed the room.
+    if (this.#isClosed) return;
+    const unsent =
+      this.hasUnsaved && !this.#error && this.#mayWrite !== false ? this.#sinceJoin() : undefined;
     this.#isClosed = true;
     this.#stop();
     this.#joiner.cancel();
     this.local?.close();
     this.#leave();
-    this.#parts.closed();
+    this.#parts.closed(unsent);
     this.#isConnected = false;
     this.#status.correct({ isConnected: false });
     this.#loading.fail(
       this.#error ?? new RequestError("closed", "The room was closed before it had loaded."),
     );
     this.onReply?.(undefined);
+  }
+
+  #sinceJoin(): Uint8Array | undefined {
+    try {
+      return this.#joinedAt ? this.#source.since(this.#joinedAt) : encodeAll(this.content);
+    } catch {
+      // History was discarded since then.
+      return encodeAll(this.content);
+    }
   }
 
   #sendJoin(token: string): void {
@@ -365,6 +400,7 @@ export class OpenRoom implements RetryableRoom {
     this.#phase = "joined";
     this.#isConnected = true;
     this.#mayWrite = mayWrite;
+    this.#joinedAt = version.slice();
     this.#unstored.clear();
     this.#isBehind = !mayWrite && !this.#includesLocalChanges(version);
     // Sends changes that were made offline, in this tab or in another tab.
@@ -415,6 +451,7 @@ export class OpenRoom implements RetryableRoom {
     this.#isSendScheduled = false;
     if (!this.#unsent.exist) return wasScheduled ? this.updateStatus() : undefined;
     const update = this.#unsent.take(this.#isCompact);
+    this.#hasOwnChanges = true;
     this.#parts.written?.();
     // The program itself has begun an epoch, without which the copy's later updates cannot be applied.
     if (this.#epoch !== epochOf(this.content)) this.local?.writer.writeAll();

@@ -21,6 +21,17 @@ export type ToServer =
   | { readonly kind: "present"; readonly room: number; readonly state: string }
   | { readonly kind: "leave"; readonly room: number }
   | { readonly kind: "ping" }
+  /**
+   * Stores changes to a document that the client has not open. `updates` is a sequence of blocks, and may be empty. If access is
+   * granted, the server names the user with `present`. It then replies with `stored` or `refused`. One upload runs at a time.
+   */
+  | {
+      readonly kind: "upload";
+      readonly room: number;
+      readonly document: string;
+      readonly token: string;
+      readonly updates: Uint8Array;
+    }
   /** Calls a method for an open document, for example to read an attachment. `id` is unique within the room. */
   | {
       readonly kind: "request";
@@ -125,6 +136,7 @@ const toServer: Shapes<ToServer> = {
   leave: [4, { room: uint }],
   ping: [5, {}],
   request: [6, { room: uint, id: uint, method: text, body: rest }],
+  upload: [7, { room: uint, document: text, token: text, updates: rest }],
 };
 
 const toClient: Shapes<ToClient> = {

@@ -30,6 +30,7 @@ export class Pages {
   bytes = { up: 0, down: 0 };
   /** The listeners for being online again, with their pages. */
   #online = new Map();
+  #unloading = new Map();
   #tasks = [];
   #restore;
 
@@ -55,8 +56,8 @@ export class Pages {
         if (this.httpStatus === undefined) throw new TypeError("Failed to fetch");
         return { status: this.httpStatus };
       },
-      addEventListener: (_, listener) => this.#online.set(listener, owner.getStore()),
-      removeEventListener: (_, listener) => this.#online.delete(listener),
+      addEventListener: (type, listener) => this.#listenersOf(type).set(listener, owner.getStore()),
+      removeEventListener: (type, listener) => this.#listenersOf(type).delete(listener),
     };
     const before = Object.keys(globals).map((name) => [
       name,
@@ -84,8 +85,14 @@ export class Pages {
   /** Everything that is left of closed pages: sockets, listeners, timers and messages on their way. */
   get left() {
     const timers = this.#tasks.filter(({ run, by }) => run !== undefined && !by?.isKilled).length;
-    const listeners = [...this.#online.values()].filter(({ isKilled }) => !isKilled).length;
+    const listeners = [...this.#online.values(), ...this.#unloading.values()].filter(
+      ({ isKilled }) => !isKilled,
+    ).length;
     return { sockets: this.sockets.size, listeners, timers };
+  }
+
+  #listenersOf(type) {
+    return type === "beforeunload" ? this.#unloading : this.#online;
   }
 
   /** Tells all pages that the browser is online again. */
@@ -164,6 +171,12 @@ export class Pages {
         setOffline: (isOffline) => {
           process.isOffline = isOffline;
           for (const socket of this.sockets) if (isOffline && socket.by === process) socket.cut();
+        },
+        /** Whether the browser would ask before it closes this page. */
+        asksToStay: () => {
+          const event = new Event("beforeunload", { cancelable: true });
+          for (const [listener, by] of this.#unloading) if (by === process) listener(event);
+          return event.defaultPrevented;
         },
         /** Ends the page without running any more of its code. */
         kill: () => {

@@ -1,4 +1,4 @@
-import { CrdtError, HistoryForgottenError, LimitExceededError } from "@coterie/crdt";
+import { CrdtError, HistoryForgottenError, LimitExceededError, Reader } from "@coterie/crdt";
 import { callAuthorize, Heartbeat, POLICY, RESTART } from "@coterie/node-kit/web-server";
 import { missedHistory } from "../../catch-up.ts";
 import { DocumentDeletedError } from "../../errors.ts";
@@ -17,6 +17,9 @@ const PART_BYTES = 1 << 13;
 const PONG_BYTES = 1 << 11;
 
 const NOT_APPLIED = "The server cannot apply this page's changes yet. The page sends what the server lacks.";
+
+const DISK_FULL = "The server's disk is full. The page sends its changes later.";
+const RIGHTS_CHANGED = "The page's rights must be checked again.";
 
 /** A client's rights to a document, and its user. */
 export interface AccessRights {
@@ -73,6 +76,8 @@ export class Connection {
   readonly #sentHistory = new Map<number, number>();
   readonly #held: HeldMessages;
   readonly #heartbeat: Heartbeat;
+  /** `isCurrent` is false if the rights may have changed since `authorize` was called. */
+  #runningUpload: { isCurrent: boolean } | undefined;
   #bytesSincePong = 0;
   #isClosed = false;
 
@@ -142,6 +147,7 @@ export class Connection {
    * so a token that has only expired does not cost the client its rights.
    */
   async reauthorize(isSelected: (document: string, user: string | undefined) => boolean): Promise<void> {
+    if (this.#runningUpload) this.#runningUpload.isCurrent = false;
     for (const [number, room] of [...this.#rooms]) {
       const { document, token, granted } = room;
       if (!isSelected(document, granted?.user)) continue;
@@ -163,7 +169,7 @@ export class Connection {
   #endGrant(room: number): void {
     const { document, granted } = this.#rooms.get(room)!;
     if (granted !== undefined) this.#held.begin(room, document, granted.user);
-    this.#refuse(room, false, "rights-changed", "The page's rights must be checked again.");
+    this.#refuse(room, false, "rights-changed", RIGHTS_CHANGED);
   }
 
   /** A client sends an update again when it joins, but waits for the reply to a request. */
@@ -208,6 +214,7 @@ export class Connection {
     else if (message.kind === "join") void this.#join(message);
     else if (message.kind === "leave") this.#leave(message.room);
     else if (message.kind === "request") this.#request(message);
+    else if (message.kind === "upload") void this.#upload(message);
     else {
       // The room may have been closed in the meantime.
       const open = this.#rooms.get(message.room)?.open;
@@ -228,7 +235,7 @@ export class Connection {
     const what =
       kind === "join"
         ? "The name, token and version have"
-        : kind === "update"
+        : kind === "update" || kind === "upload"
           ? "The changes have"
           : "The request has";
     const reason = `${what} ${bytes} bytes. The server's messageBytesMax allows ${this.#settings.messageBytesMax}.`;
@@ -326,6 +333,41 @@ export class Connection {
     }
   }
 
+  async #upload({ room, document, token, updates }: ToServer & { readonly kind: "upload" }): Promise<void> {
+    if (this.#runningUpload || this.#rooms.has(room))
+      return this.close(POLICY, "An upload is not expected now.");
+    const nameFault = faultOfName(document);
+    if (nameFault !== undefined) return this.#refuse(room, true, "invalid", nameFault);
+    const upload = { isCurrent: true };
+    this.#runningUpload = upload;
+    try {
+      const granted = await this.#authorize(document, token);
+      if (granted === undefined) return this.#deny(room, document);
+      const sender = { replica: "", user: granted.user };
+      this.#send({ kind: "present", room, state: "", ...sender });
+      if (!granted.mayWrite)
+        return this.#refuse(room, true, "forbidden", `This page may only read ${document}.`);
+      if (this.#settings.hasRoom?.() === false) return this.#refuse(room, false, "unavailable", DISK_FULL);
+      const all: Uint8Array[] = [];
+      for (const reader = new Reader(updates); reader.left > 0;) all.push(reader.block());
+      const store = async (shared: SharedDocument): Promise<void> => {
+        if (!upload.isCurrent || this.#isClosed)
+          return this.#refuse(room, false, "rights-changed", RIGHTS_CHANGED);
+        // The tabs of a browser may have stored an update before one that it depends on.
+        const isPending = (update: Uint8Array): boolean => shared.write(sender, update) === undefined;
+        if (all.filter(isPending).some(isPending)) return this.#refuse(room, true, "not-stored", NOT_APPLIED);
+        await shared.whenStored();
+        this.#send({ kind: "stored", room, number: 0 });
+      };
+      if (all.length === 0) this.#send({ kind: "stored", room, number: 0 });
+      else await this.#settings.documents.use(document, store, true);
+    } catch (error) {
+      this.#refuseJoin(room, document, error);
+    } finally {
+      this.#runningUpload = undefined;
+    }
+  }
+
   #deny(room: number, document: string): void {
     this.#refuse(room, true, "forbidden", this.#settings.denial ?? `This page may not open ${document}.`);
   }
@@ -364,13 +406,7 @@ export class Connection {
   ): Promise<void> {
     const { room, number, update } = message;
     if (!mayWrite) return this.#refuse(room, true, "forbidden", `This page may only read ${shared.name}.`);
-    if (this.#settings.hasRoom?.() === false)
-      return this.#refuse(
-        room,
-        false,
-        "unavailable",
-        "The server's disk is full. The page sends its changes later.",
-      );
+    if (this.#settings.hasRoom?.() === false) return this.#refuse(room, false, "unavailable", DISK_FULL);
     let stored: Promise<void> | undefined;
     try {
       stored = shared.write(member, update);
