@@ -35,6 +35,11 @@ export class RefusedError extends Error {
   static readonly shared?: unknown = /* @__PURE__ */ shareClass(RefusedError, "crdt-sync.RefusedError");
 }
 
+/** The reason for the code `replaced` when two writers have made different changes under one id. */
+export function reusedReplica(replica: string): string {
+  return `The server has other changes under the replica id ${replica}, so it cannot store this page's. Save them elsewhere, call deleteKept(name), and open new content without unsafeReplicaId.`;
+}
+
 /** Something does not work at the moment. The client keeps trying, and the room stays open. */
 export class SyncProblemError extends Error {
   override readonly name = "SyncProblemError";
@@ -103,9 +108,9 @@ export type RefusedCode =
    */
   | "forbidden"
   /**
-   * Another client joined the document with the same replica id.
+   * Another client joined the document with the same replica id, or the server has changes that another client made under that id.
    * - May have happened: not applicable
-   * - What to do: Give each client its own replica id.
+   * - What to do: Remove `unsafeReplicaId`, and open each text or document only once on a server. Save the page's unsent changes elsewhere first.
    */
   | "replaced"
   /**

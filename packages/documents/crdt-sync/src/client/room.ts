@@ -2,7 +2,7 @@ import type { ApplyReport, SyncSource } from "@coterie/crdt";
 import { addListener, reportListenerError } from "@coterie/node-kit/web-client";
 import { missingIn, readsCompact, SNAPSHOT_OPERATIONS_MIN, summaryOf } from "../catch-up.ts";
 import { type Content, onChange, sourceOf, totalOf } from "../content.ts";
-import { RefusedError, RequestError, SyncProblemError } from "../errors.ts";
+import { RefusedError, RequestError, reusedReplica, SyncProblemError } from "../errors.ts";
 import { UnsentChanges } from "../unsent.ts";
 import type { ToClient } from "../wire/messages.ts";
 import { epochOf } from "./epochs.ts";
@@ -14,6 +14,7 @@ import type { LocalCopy } from "./local-copy.ts";
 import { encodeAll, isEmpty } from "./local-copy-writer.ts";
 import { type Applied, type LocalParts, LocalSync } from "./local-sync.ts";
 import { emptyVersion, isIncluded, mayReload, type Reloadable } from "./outdated.ts";
+import { OwnOperations } from "./own-operations.ts";
 import { RemotePresences } from "./presences.ts";
 import { StatusCell } from "./status.ts";
 import { UnstoredUpdates } from "./unstored.ts";
@@ -55,6 +56,7 @@ export class OpenRoom implements RetryableRoom {
   readonly #status = new StatusCell();
   readonly #unstored = new UnstoredUpdates();
   readonly #unsent: UnsentChanges;
+  readonly #own: OwnOperations;
   readonly #joiner: Joiner;
   readonly #stop: () => void;
   /** `joining`: the client fetches a token, or waits for the reply. `refused`: the server has closed the room. */
@@ -98,6 +100,7 @@ export class OpenRoom implements RetryableRoom {
     this.#parts = parts;
     this.#source = sourceOf(parts.content);
     this.#unsent = new UnsentChanges(parts.content);
+    this.#own = new OwnOperations(parts.content);
     this.#epoch = epochOf(parts.content);
     this.#hasOwnChanges = !isEmpty(parts.content);
     this.#stop = onChange(parts.content, () => this.#scheduleSend());
@@ -110,6 +113,7 @@ export class OpenRoom implements RetryableRoom {
         apply: (update) => this.#apply(update),
         receiveFromTab: (update) => this.#receiveFromTab(update),
         loaded: (hasChanged) => {
+          this.#own.markLoaded(this.#hasOwnChanges || this.#unsent.exist);
           // The copy was loaded after joining, so the server may lack some of its changes.
           this.#isBehind ||= hasChanged;
           if (hasChanged && this.#isConnected) this.#markBehind();
@@ -293,6 +297,7 @@ export class OpenRoom implements RetryableRoom {
         this.local?.problem,
     });
     if (!this.#status.value.isStored) return;
+    if (this.#hasOwnChanges && !this.#unsent.exist) this.#own.markShared();
     this.#hasOwnChanges = false;
     this.local?.confirmLater();
   }
@@ -387,7 +392,13 @@ export class OpenRoom implements RetryableRoom {
   #joined(server: ToClient & { readonly kind: "joined" }): void {
     const { mayWrite, version, update } = server;
     this.#parts.link.resetBackoff();
+    if (this.#own.conflictsWith(version)) {
+      this.#isBehind = true;
+      return this.fail(new RefusedError("replaced", reusedReplica(this.content.replica)));
+    }
+    const isNewWriter = this.#own.count === 0;
     const applied = update.length > 0 ? this.#receiveUpdate(update, "server") : "known";
+    if (isNewWriter && !this.#hasOwnChanges && !this.#unsent.exist) this.#own.markShared();
     this.local?.retryStored();
     // A listener may have closed the room.
     if (this.#error !== undefined || this.#isClosed) return;
@@ -406,7 +417,9 @@ export class OpenRoom implements RetryableRoom {
     // Sends changes that were made offline, in this tab or in another tab.
     try {
       this.#isCompact = readsCompact(this.#source, server);
-      const missing = mayWrite ? missingIn(server, this.content) : undefined;
+      const missing = mayWrite
+        ? (this.#own.toCompareWith(version) ?? missingIn(server, this.content))
+        : undefined;
       if (missing !== undefined) this.#write(missing);
     } catch (error) {
       // The client has discarded history that the server lacks.

@@ -1,7 +1,13 @@
-import { CrdtError, HistoryForgottenError, LimitExceededError, Reader } from "@coterie/crdt";
+import {
+  CrdtError,
+  HistoryForgottenError,
+  LimitExceededError,
+  Reader,
+  ReplicaReusedError,
+} from "@coterie/crdt";
 import { callAuthorize, Heartbeat, POLICY, RESTART } from "@coterie/node-kit/web-server";
 import { missedHistory } from "../../catch-up.ts";
-import { DocumentDeletedError } from "../../errors.ts";
+import { DocumentDeletedError, reusedReplica } from "../../errors.ts";
 import { WIRE_VERSION } from "../../wire/handshake.ts";
 import { clientMessages, laneOf, serverMessages, type ToClient, type ToServer } from "../../wire/messages.ts";
 import { Inbox, type Later, Outbox, type Socket } from "../../wire/outbox.ts";
@@ -374,6 +380,8 @@ export class Connection {
 
   #refuseJoin(room: number, document: string, error: unknown): void {
     if (error instanceof DocumentDeletedError) this.#refuse(room, true, "deleted", error.message);
+    else if (error instanceof ReplicaReusedError)
+      this.#refuse(room, true, "replaced", reusedReplica(error.replica));
     else if (error instanceof CrdtError) this.#refuse(room, true, "invalid", contentMismatch(error));
     else {
       this.#refuse(room, false, "unavailable", "The document cannot be opened now.");
@@ -412,7 +420,7 @@ export class Connection {
       stored = shared.write(member, update);
     } catch (error) {
       if (!(error instanceof CrdtError)) throw error;
-      return this.#refuse(room, true, "invalid", contentMismatch(error));
+      return this.#refuseJoin(room, shared.name, error);
     }
     if (stored === undefined) return this.#refuse(room, false, "not-stored", NOT_APPLIED);
     // If storing fails, the document is closed for all clients. They join again, and send what the server lacks.

@@ -1,7 +1,7 @@
-import type { ApplyReport } from "@coterie/crdt";
+import { type ApplyReport, ReplicaReusedError } from "@coterie/crdt";
 import { StoppedError } from "@coterie/node-kit";
 import { mayKeepHistory, readsCompact } from "../../catch-up.ts";
-import type { Content } from "../../content.ts";
+import { type Content, tallyOf } from "../../content.ts";
 import type { Recorder } from "../../history/recorder.ts";
 import type { Sender } from "../../history/witness.ts";
 import { ErasedCopy } from "./erased-copy.ts";
@@ -149,7 +149,11 @@ export class SharedDocument {
    * update is invalid, and then changes nothing.
    */
   write(member: Sender, update: Uint8Array): Promise<void> | undefined {
-    const { held, storing } = this.#apply(update, member);
+    const { held, missing, storing } = this.#apply(update, member);
+    // A text throws only the first time that it finds a reused id. Later, it reports the id's operations as missing.
+    const reused =
+      held > 0 && !tallyOf(this.content) && missing.find(({ replica }) => replica === member.replica);
+    if (reused) throw new ReplicaReusedError(reused.replica, reused.from);
     // All tabs of a browser send the same updates. Only the first copy of each is new.
     return held > 0 ? undefined : (storing ?? this.whenStored() ?? Promise.resolve());
   }
