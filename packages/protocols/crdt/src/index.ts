@@ -14,6 +14,7 @@ export {
   type Presence,
   type PresenceChannel,
 } from "./awareness/presence.ts";
+export { type WriteAccess, writeAccessOf } from "./awareness/write-access.ts";
 export { Reader } from "./bytes/reader.ts";
 export { Writer } from "./bytes/writer.ts";
 export { type BoundedCounter, type BoundedCounterType, boundedCounter } from "./counters/bounded-counter.ts";

@@ -1,4 +1,5 @@
 import { checkFunction } from "../../arguments.ts";
+import { withAccessOf } from "../../awareness/write-access.ts";
 import { refuseAsync, syncResult } from "../../callbacks.ts";
 import { getOrCreate } from "../../collections.ts";
 import { InvalidArgumentError } from "../../errors.ts";
@@ -71,7 +72,7 @@ export function textIn<S extends Schema>(
     formatBetween: (from, to, attributes) => view.formatBetween?.(from, to, attributes),
     runs: (from, to) => view.runs!(from, to),
   };
-  return {
+  return withAccessOf<EditableText>(document, {
     replica: document.replica,
     get length() {
       return view.length;
@@ -90,7 +91,7 @@ export function textIn<S extends Schema>(
       }),
     trackUndo: (options) => undoOf(document, JSON.stringify(view.path), options),
     ...(view.runs === undefined ? {} : formatted),
-  };
+  });
 }
 
 function isDeleted(entry: Entry | undefined): boolean {
