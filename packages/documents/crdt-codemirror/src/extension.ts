@@ -3,6 +3,7 @@ import { type Command, EditorView, ViewPlugin } from "@codemirror/view";
 import type { EditableText } from "@coterie/crdt";
 import { bindingOf, EditorBinding } from "./editor-binding.ts";
 import { recordRequests } from "./edits.ts";
+import { readOnlyForReaders } from "./read-only.ts";
 
 /** One extension for each text, so that CodeMirror keeps the binding when a program configures the editor again. */
 const extensions = new WeakMap<EditableText, Extension>();
@@ -48,6 +49,7 @@ function createExtension(text: EditableText): Extension {
   return [
     plugin,
     recordRequests,
+    readOnlyForReaders(text),
     // CodeMirror calls update listeners after the update, when the editor can be changed again.
     Prec.highest(
       EditorView.updateListener.of((update) => update.view.plugin(plugin)?.beforeListeners(update)),

@@ -1,4 +1,4 @@
-import type { EditableRichText } from "@coterie/crdt";
+import { type EditableRichText, writeAccessOf } from "@coterie/crdt";
 import type { Node, Schema } from "prosemirror-model";
 import type { EditorState, Transaction } from "prosemirror-state";
 import type { EditorView } from "prosemirror-view";
@@ -293,6 +293,7 @@ export class EditorBinding {
 
   /** Returns false if there is nothing to undo or redo. */
   run(turn: Turn): boolean {
+    if (!writeAccessOf(this.#text).mayWrite) return false;
     this.#writePending();
     this.#undoing = { bookmark: turn === "undo" ? this.#history.bookmark : undefined };
     try {

@@ -1,4 +1,4 @@
-import type { EditableRichText, Expand } from "@coterie/crdt";
+import { type EditableRichText, type Expand, writeAccessOf } from "@coterie/crdt";
 import type { Node, Schema } from "prosemirror-model";
 import { type Command, type EditorState, Plugin, PluginKey } from "prosemirror-state";
 import type { EditorView } from "prosemirror-view";
@@ -21,6 +21,7 @@ const views = new WeakMap<Plugin, EditorView>();
  * Where the editor and the text differ, the text wins, even initially. Do not use ProseMirror's `history` with it.
  */
 export function replicated(text: EditableRichText): Plugin {
+  const access = writeAccessOf(text);
   const plugin: Plugin = new Plugin<LogEntry | undefined>({
     key,
     state: {
@@ -36,17 +37,21 @@ export function replicated(text: EditableRichText): Plugin {
       if (!isSame) before?.destroy();
       const bound = isSame ? before! : new EditorBinding(view, text, (state) => key.getState(state));
       views.set(plugin, view);
+      // The view reads `editable` again at each update.
+      const stop = access.onChange(() => view.updateState(view.state));
       return {
         update: (_, { doc }) => {
           if (doc !== view.state.doc) bound.sync();
         },
         destroy: () => {
+          stop();
           bound.detach();
           if (views.get(plugin) === view) views.delete(plugin);
         },
       };
     },
     props: {
+      editable: () => access.mayWrite,
       handleDOMEvents: {
         compositionend(view) {
           // Waits until the editor has processed the composed text.

@@ -1,4 +1,10 @@
-import { type EditableText, InvalidArgumentError, type TextEvent, type Undo } from "@coterie/crdt";
+import {
+  type EditableText,
+  InvalidArgumentError,
+  type TextEvent,
+  type Undo,
+  writeAccessOf,
+} from "@coterie/crdt";
 import { afterEdit, align, convert, editBetween, type Run, within } from "./alignment.ts";
 import type { Handle } from "./handle.ts";
 
@@ -29,6 +35,8 @@ export class FieldBinding {
   #resetTimer: ReturnType<typeof setTimeout> | undefined;
   #isComposing = false;
   #isOwnChange = false;
+  /** Whether this binding, and not the program, has made the field read-only. */
+  #hasLocked = false;
 
   constructor(field: Field, text: EditableText, handle: Handle) {
     if (!fieldTypes.includes(field.type))
@@ -56,10 +64,20 @@ export class FieldBinding {
       clearTimeout(this.#resetTimer);
       this.#resetTimer = setTimeout(() => this.#isComposing || this.#show());
     });
+    const access = writeAccessOf(text);
+    this.#stops.push(access.onChange(() => this.#setLocked(!access.mayWrite)));
+    this.#setLocked(!access.mayWrite);
     this.#show();
   }
 
+  #setLocked(isLocked: boolean): void {
+    if (isLocked ? this.#field.readOnly : !this.#hasLocked) return;
+    this.#field.readOnly = isLocked;
+    this.#hasLocked = isLocked;
+  }
+
   destroy(): void {
+    this.#setLocked(false);
     clearTimeout(this.#resetTimer);
     for (const stop of this.#stops) stop();
   }
@@ -70,7 +88,9 @@ export class FieldBinding {
   }
 
   #beforeInput(event: InputEvent): void {
-    if (event.inputType === "historyUndo") this.#revert("undo", event);
+    // A render may have removed `readOnly`.
+    if (!writeAccessOf(this.#text).mayWrite) event.preventDefault();
+    else if (event.inputType === "historyUndo") this.#revert("undo", event);
     else if (event.inputType === "historyRedo") this.#revert("redo", event);
     // A script has replaced the value, which is not an edit by the user.
     else if (!this.#isComposing && this.#field.value !== this.#shown) this.#show();
@@ -86,7 +106,7 @@ export class FieldBinding {
   }
 
   #revert(turn: "undo" | "redo", event: Event): void {
-    if (this.#field.readOnly) return;
+    if (this.#field.readOnly || !writeAccessOf(this.#text).mayWrite) return;
     event.preventDefault();
     this.#changeEnd = undefined;
     this.#handle.revert(turn, this.#undo);

@@ -1,4 +1,4 @@
-import type { ApplyReport, SyncSource } from "@coterie/crdt";
+import { type ApplyReport, type SyncSource, writeAccessOf } from "@coterie/crdt";
 import { addListener, reportListenerError } from "@coterie/node-kit/web-client";
 import { missingIn, readsCompact, SNAPSHOT_OPERATIONS_MIN, summaryOf } from "../catch-up.ts";
 import { type Content, onChange, sourceOf, totalOf } from "../content.ts";
@@ -283,6 +283,7 @@ export class OpenRoom implements RetryableRoom {
         () => this.#status.value.error && this.#loading.fail(error),
       );
     else if (!this.#isClosed) this.#loading.resume();
+    if (!this.#isClosed) writeAccessOf(this.content).report(this, this.#mayWrite);
     this.#status.set({
       isConnected: this.#isConnected,
       isStored: isSent && !this.#isBehind && this.#unstored.isEmpty,
@@ -311,6 +312,7 @@ export class OpenRoom implements RetryableRoom {
       this.hasUnsaved && !this.#error && this.#mayWrite !== false ? this.#sinceJoin() : undefined;
     this.#isClosed = true;
     this.#stop();
+    writeAccessOf(this.content).report(this, undefined);
     this.#joiner.cancel();
     this.local?.close();
     this.#leave();
