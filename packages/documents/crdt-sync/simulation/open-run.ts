@@ -54,7 +54,7 @@ export class OpenRun implements Script<Site, Call> {
   }
 
   #start(host: Host): Promise<Site> {
-    if (host.id === reader) return openSite(host, [], false);
+    if (host.id === reader) return openSite(host, []);
     if (this.#plan.settings?.copyOnWrite) this.#refuseOverwrites(host);
     // A real host reads its epoch from its folder. The simulator's does not go back with a restored disk.
     const epoch = (this.#epochs.get(host.id) ?? 0) + 1;

@@ -25,7 +25,7 @@ export async function startServer(host: Host, nodes: readonly string[]): Promise
     forgetAfter: 0,
     peers: nodes,
   });
-  if (documents.servers) new Copier(host, documents, documents.servers, true);
+  if (documents.servers) new Copier(host, documents, documents.servers).startPolling();
   const settings = {
     later,
     documents,

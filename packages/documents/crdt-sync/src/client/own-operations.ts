@@ -1,6 +1,9 @@
 import { decodeDocumentVersion, decodeVersion, encodeDocumentVersion, encodeVersion } from "@coterie/crdt";
 import { type Content, seenIn, sourceOf, tallyOf } from "../content.ts";
 
+/** A shorter update whose reply was lost is compared at the next join. */
+const COMPARED_BYTES_MAX = 4_096;
+
 /** How many of a content's own operations a server has got from it, or has given to it. A later room need not compare them. */
 const shared = new WeakMap<Content, number>();
 
@@ -28,6 +31,16 @@ export class OwnOperations {
   /** Called when the server has stored all operations, or has given all own ones. */
   markShared(): void {
     shared.set(this.#content, this.count);
+  }
+
+  /** Called when all operations were sent. Sending a long update a second time could outlast each new token. */
+  markSent(update: Uint8Array): void {
+    if (update.length > COMPARED_BYTES_MAX) this.markShared();
+  }
+
+  /** Called when the server has found another writer. */
+  markRefused(): void {
+    shared.delete(this.#content);
   }
 
   /** Whether the server has operations that this content has never made, although the content has written without them. */

@@ -488,6 +488,7 @@ export class OpenRoom implements RetryableRoom {
       // A server that cannot decode a field needs lengths to skip it.
       const update = this.#isCompact ? changes : this.#portable(changes, true);
       const number = this.#unstored.add(update);
+      this.#own.markSent(update);
       this.#parts.link.send({ kind: "update", room: this.#parts.number, number, update });
     } else this.#isBehind = true;
     this.updateStatus();
@@ -588,6 +589,7 @@ export class OpenRoom implements RetryableRoom {
       return this.#suspend("refused");
     }
     if (code === "forbidden" && this.#joiner.retryIfStale()) return this.#suspend("joining");
+    if (code === "replaced") this.#own.markRefused();
     this.#isForbidden = code === "forbidden" || code === "deleted";
     if (this.#isForbidden) this.#mayWrite = false;
     this.#isBehind ||= code === "deleted";

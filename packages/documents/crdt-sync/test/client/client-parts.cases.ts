@@ -182,7 +182,7 @@ function copyOf(users, isOfAccount = false) {
     });
     return key;
   };
-  return { stored, copy: new LocalCopy({ load: async () => stored, write }, "d", isOfAccount) };
+  return { stored, copy: new LocalCopy({ load: async () => stored, write }, "d") };
 }
 
 const keysOf = (updates) => updates.map(({ key }) => key);

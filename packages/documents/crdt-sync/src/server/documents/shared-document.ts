@@ -139,7 +139,7 @@ export class SharedDocument {
     if (this.#members.get(member.replica) !== member) return;
     this.setMemberPresence(member, "");
     this.#members.delete(member.replica);
-    if (member.isDeniedHistory && !this.#members.values().some((other) => other.isDeniedHistory))
+    if (member.isDeniedHistory && ![...this.#members.values()].some((other) => other.isDeniedHistory))
       this.#erased = undefined;
     if (this.members === 0) this.#hooks.membersChanged();
   }
