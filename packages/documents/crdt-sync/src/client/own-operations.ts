@@ -1,20 +1,35 @@
 import { decodeDocumentVersion, decodeVersion, encodeDocumentVersion, encodeVersion } from "@coterie/crdt";
-import { type Content, seenIn, sourceOf, tallyOf } from "../content.ts";
+import { type Content, type ContentVersion, seenIn, sourceOf, tallyOf } from "../content.ts";
 
 /** A shorter update whose reply was lost is compared at the next join. */
 const COMPARED_BYTES_MAX = 4_096;
+/** The end of an id that `@coterie/crdt` has drawn. */
+const DRAWN = /(^| )![\w+/]{9}$/;
 
-/** How many of a content's own operations a server has got from it, or has given to it. A later room need not compare them. */
-const shared = new WeakMap<Content, number>();
+/** Numbers of a content's own operations. All its rooms share them. */
+interface Counts {
+  /** Those that it had at its first opening, has loaded, or has sent. */
+  known: number;
+  /** Those that a server is known to have in the same form. */
+  verified: number;
+}
+
+const countsOf = new WeakMap<Content, Counts>();
 
 /** Versions only count operations. So they hide that the server has another writer's operations under this content's id. */
 export class OwnOperations {
   readonly #content: Content;
+  readonly #counts: Counts;
+  /** Whether the operations may reach the server through another client, without being a sign of a reused id. */
+  readonly #mayBeRelayed: boolean;
   /** The number of own operations that came from the browser's copy. */
   #loaded = 0;
 
-  constructor(content: Content) {
+  constructor(content: Content, hasTabs: boolean) {
     this.#content = content;
+    this.#counts = countsOf.get(content) ?? { known: this.count, verified: 0 };
+    countsOf.set(content, this.#counts);
+    this.#mayBeRelayed = hasTabs || DRAWN.test(content.replica);
   }
 
   get count(): number {
@@ -23,44 +38,48 @@ export class OwnOperations {
     return tally?.writer === replica ? tally.count : (seenIn(this.#content.version()).get(replica) ?? 0);
   }
 
-  /** Called when the browser's copy has been applied. `hasWritten`: the program has changed the content before. */
-  markLoaded(hasWritten: boolean): void {
-    if (!hasWritten) this.#loaded = this.count;
+  /** Called when all own operations have come from the browser's copy. */
+  markLoaded(): void {
+    this.#loaded = this.count;
   }
 
   /** Called when the server has stored all operations, or has given all own ones. */
-  markShared(): void {
-    shared.set(this.#content, this.count);
+  markVerified(): void {
+    this.#counts.known = this.#counts.verified = this.count;
   }
 
   /** Called when all operations were sent. Sending a long update a second time could outlast each new token. */
   markSent(update: Uint8Array): void {
-    if (update.length > COMPARED_BYTES_MAX) this.markShared();
+    if (update.length > COMPARED_BYTES_MAX) this.markVerified();
+    else this.markPassedOn();
+  }
+
+  markPassedOn(): void {
+    this.#counts.known = this.count;
   }
 
   /** Called when the server has found another writer. */
   markRefused(): void {
-    shared.delete(this.#content);
+    this.#counts.verified = 0;
   }
 
-  /** Whether the server has operations that this content has never made, although the content has written without them. */
+  /** Whether the server has operations that were neither sent nor loaded, and the content has written without them. */
   conflictsWith(version: Uint8Array): boolean {
-    const { count } = this;
-    return count > Math.max(this.#loaded, shared.get(this.#content) ?? 0) && this.#countIn(version) > count;
+    const [{ count }, { known, verified }] = [this, this.#counts];
+    if (count <= Math.max(this.#loaded, verified)) return false;
+    const there = seenIn(this.#decode(version)).get(this.#content.replica) ?? 0;
+    return there > (this.#mayBeRelayed ? count : known);
   }
 
   /**
-   * If the server has own operations that no room has sent, returns all that it lacks, and those operations. They may have come
-   * from another tab or through `apply`. The server refuses the update if they differ from its own.
+   * If the server has own operations that are not verified, returns them with all that it lacks. They may have come from another
+   * tab, a file or `apply`. The server refuses the update if they differ from its own.
    */
   toCompareWith(version: Uint8Array): Uint8Array | undefined {
-    const content = this.#content;
-    const from = shared.get(content) ?? 0;
-    if (this.#countIn(version) <= from) return undefined;
-    const decoded = "root" in content ? decodeDocumentVersion(version) : decodeVersion(version);
-    const seen = new Map(seenIn(decoded));
-    if (from > 0) seen.set(content.replica, from);
-    else seen.delete(content.replica);
+    const [content, { verified }, decoded] = [this.#content, this.#counts, this.#decode(version)];
+    if ((seenIn(decoded).get(content.replica) ?? 0) <= verified) return undefined;
+    const seen = new Map(seenIn(decoded)).set(content.replica, verified);
+    if (verified === 0) seen.delete(content.replica);
     try {
       return sourceOf(content).since(
         "seen" in decoded ? encodeDocumentVersion({ ...decoded, seen }) : encodeVersion(seen),
@@ -71,8 +90,7 @@ export class OwnOperations {
     }
   }
 
-  #countIn(version: Uint8Array): number {
-    const decoded = "root" in this.#content ? decodeDocumentVersion(version) : decodeVersion(version);
-    return seenIn(decoded).get(this.#content.replica) ?? 0;
+  #decode(version: Uint8Array): ContentVersion {
+    return "root" in this.#content ? decodeDocumentVersion(version) : decodeVersion(version);
   }
 }

@@ -100,7 +100,7 @@ export class OpenRoom implements RetryableRoom {
     this.#parts = parts;
     this.#source = sourceOf(parts.content);
     this.#unsent = new UnsentChanges(parts.content);
-    this.#own = new OwnOperations(parts.content);
+    this.#own = new OwnOperations(parts.content, parts.copy !== undefined);
     this.#epoch = epochOf(parts.content);
     this.#hasOwnChanges = !isEmpty(parts.content);
     this.#stop = onChange(parts.content, () => this.#scheduleSend());
@@ -113,7 +113,7 @@ export class OpenRoom implements RetryableRoom {
         apply: (update) => this.#apply(update),
         receiveFromTab: (update) => this.#receiveFromTab(update),
         loaded: (hasChanged) => {
-          this.#own.markLoaded(this.#hasOwnChanges || this.#unsent.exist);
+          if (!this.#hasOwnChanges && !this.#unsent.exist) this.#own.markLoaded();
           // The copy was loaded after joining, so the server may lack some of its changes.
           this.#isBehind ||= hasChanged;
           if (hasChanged && this.#isConnected) this.#markBehind();
@@ -298,7 +298,7 @@ export class OpenRoom implements RetryableRoom {
         this.local?.problem,
     });
     if (!this.#status.value.isStored) return;
-    if (this.#hasOwnChanges && !this.#unsent.exist) this.#own.markShared();
+    if (this.#hasOwnChanges && !this.#unsent.exist) this.#own.markVerified();
     this.#hasOwnChanges = false;
     this.local?.confirmLater();
   }
@@ -310,6 +310,8 @@ export class OpenRoom implements RetryableRoom {
     if (this.#isClosed) return;
     const unsent =
       this.hasUnsaved && !this.#error && this.#mayWrite !== false ? this.#sinceJoin() : undefined;
+    // The uploader sends it, so a later room may find it on the server.
+    if (unsent || this.local) this.#own.markPassedOn();
     this.#isClosed = true;
     this.#stop();
     writeAccessOf(this.content).report(this, undefined);
@@ -400,7 +402,7 @@ export class OpenRoom implements RetryableRoom {
     }
     const isNewWriter = this.#own.count === 0;
     const applied = update.length > 0 ? this.#receiveUpdate(update, "server") : "known";
-    if (isNewWriter && !this.#hasOwnChanges && !this.#unsent.exist) this.#own.markShared();
+    if (isNewWriter && !this.#hasOwnChanges && !this.#unsent.exist) this.#own.markVerified();
     this.local?.retryStored();
     // A listener may have closed the room.
     if (this.#error !== undefined || this.#isClosed) return;

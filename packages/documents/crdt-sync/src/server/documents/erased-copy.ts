@@ -3,9 +3,6 @@ import { decodeLike, encodeWithoutHistory } from "@coterie/crdt/history";
 import { missingIn, type OtherCopy } from "../../catch-up.ts";
 import { type Content, sourceOf, totalOf } from "../../content.ts";
 
-/** A longer update may repeat earlier operations, as a whole document does. */
-const KEYSTROKE_BYTES_MAX = 128;
-
 /** A copy of an open document that erases deleted content. It serves the clients that may not read the history. */
 export class ErasedCopy {
   readonly #original: () => Content;
@@ -24,12 +21,11 @@ export class ErasedCopy {
     return sourceOf(this.#current()).since(version);
   }
 
-  /** Takes an update that the original has applied. Returns it without deleted content, or undefined if it can have none. */
-  follow(update: Uint8Array): Uint8Array | undefined {
-    const [before, total] = [sourceOf(this.#copy).version(), totalOf(this.#copy)];
+  /** Takes an update that the original has applied, and returns its changes. Even a short update may repeat deleted content. */
+  follow(update: Uint8Array): Uint8Array {
+    const before = sourceOf(this.#copy).version();
     try {
       this.#copy.apply(update);
-      if (totalOf(this.#current()) === total + 1 && update.length <= KEYSTROKE_BYTES_MAX) return undefined;
       return this.since(before) ?? this.#copy.encode();
     } catch (error) {
       // The program has discarded history.
