@@ -15,6 +15,7 @@ import "./extensions.cases.ts";
 import "./forgetting.cases.ts";
 import "./headless.cases.ts";
 import "./line-ends.cases.ts";
+import "./readers.cases.ts";
 
 interface Context {
   readonly folder: string;

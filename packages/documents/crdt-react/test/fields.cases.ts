@@ -1,6 +1,6 @@
 // biome-ignore-all lint/correctness/noComponentHookFactories: each test defines its components once.
 import "./dom.ts";
-import { createDocument, createText } from "@coterie/crdt";
+import { createDocument, createText, writeAccessOf } from "@coterie/crdt";
 import { until } from "@coterie/test-support";
 import test from "ava";
 import { createElement as h } from "react";
@@ -290,4 +290,16 @@ test("undo in a field leaves closed fields and flags to the document's undo", (t
   t.deepEqual([shown.field.value, String(what), done.value], ["", "a", true]);
   for (const _ of [1, 2]) handle.undo();
   t.deepEqual([String(what), done.value], ["", false]);
+});
+
+test("a field is read-only while its user may not write, and keeps the program's setting", async (t) => {
+  for (const readOnly of [false, true]) {
+    const { field, text } = open("one");
+    const report = async (mayWrite: boolean) => writeAccessOf(text).report(t, mayWrite);
+    field.readOnly = readOnly;
+    await report(false);
+    t.deepEqual([field.readOnly, fire(field, "beforeinput")], [true, false]);
+    await report(true);
+    t.is(field.readOnly, readOnly);
+  }
 });

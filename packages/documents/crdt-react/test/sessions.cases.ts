@@ -21,7 +21,7 @@ async function mount(world, options = {}, url = "ws://s/") {
 test.serial("unsent changes keep a connection for a minute, unless the browser has them", async (t) => {
   for (const keep of [undefined, "app"]) {
     using world = new Pages();
-    const { session, handle, unmount } = await mount(world, { keep });
+    const { session, handle, unmount } = await mount(world, { keep, account: null });
     handle.content.insert(0, "offline");
     unmount();
     await world.runFor(59_999);
@@ -126,6 +126,20 @@ test.serial("a handle that is used again gets its room, its name and its presenc
   rich.retain();
   await world.runFor(1);
   t.is(rich.status.get().error.code, "CRDT_INVALID_ARGUMENT");
+  unmount();
+  await world.runFor(100);
+});
+
+test.serial("a document that was denied at first is loaded after a retry", async (t) => {
+  using world = new Pages();
+  let grant;
+  await new Server(world, "s", { authorize: async () => grant }).start();
+  const { handle, unmount } = await mount(world);
+  await world.runFor(100);
+  t.like(handle.status.get(), { isLoaded: false, error: { code: "forbidden" } });
+  grant = { mayWrite: true, user: "" };
+  handle.room.get().retry();
+  t.true(await world.until(() => handle.status.get().isLoaded));
   unmount();
   await world.runFor(100);
 });

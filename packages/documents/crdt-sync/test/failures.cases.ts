@@ -227,7 +227,7 @@ test.serial(
     for (const one of [page, second, third]) write(one, "words");
     await world.runFor(100);
     t.deepEqual(await names(page), ["notes", "second", "third"]);
-    const bob = world.open("bob", { ...kept, token: "Bob", name: "empty" });
+    const bob = world.open("bob", { ...kept, account: "bob", token: "Bob", name: "empty" });
     t.true(await is(world, bob, "isConnected"));
     t.deepEqual(await names(bob), []);
     write(page, "on its way");

@@ -17,3 +17,6 @@ import "./client/unsent-changes.cases.ts";
 import "./catch-up.cases.ts";
 import "./past-writers.cases.ts";
 import "./client/closed-rooms.cases.ts";
+import "./client/old-copies.cases.ts";
+import "./client/unsaved-work.cases.ts";
+import "./client/room-failures.cases.ts";

@@ -1,6 +1,6 @@
 import "./dom.ts";
 import { setTimeout as sleep } from "node:timers/promises";
-import { createDocument, type Presence } from "@coterie/crdt";
+import { createDocument, type Presence, writeAccessOf } from "@coterie/crdt";
 import { Editor, type EditorOptions, type Extensions, type JSONContent } from "@tiptap/core";
 import { UniqueID } from "@tiptap/extension-unique-id";
 import { CharacterCount } from "@tiptap/extensions";
@@ -255,4 +255,21 @@ test("users are listed and renamed, and a destroyed editor leaves no caret or li
   t.is(caret(), undefined);
   bob.destroy();
   t.is(listeners.size, 0);
+});
+
+test("an editor is not editable while its user may not write, and still shows changes", async (t) => {
+  const { ann, bob, a, meet } = await pair(t, [block("paragraph", "one")]);
+  const report = async (mayWrite: boolean) => writeAccessOf(a.shared).report(t, mayWrite);
+  type(ann, 1, "a ");
+  await report(false);
+  type(bob, 4, " two");
+  await meet();
+  t.deepEqual(
+    [ann.isEditable, ann.view.dom.getAttribute("contenteditable"), ann.commands.undo(), ann.getText()],
+    [false, "false", false, "a one two"],
+  );
+  await report(true);
+  t.true(ann.isEditable);
+  ann.setEditable(false);
+  t.false(ann.isEditable);
 });

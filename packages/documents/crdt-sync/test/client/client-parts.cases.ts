@@ -33,7 +33,7 @@ async function linked(t) {
     send = () => events.push("sends");
     close = () => Object.assign(this, { readyState: 3 });
   };
-  const names = ["opened", "closed", "unreachable", "received", "failed"];
+  const names = ["opened", "closed", "received", "failed"];
   const link = new Link(
     "ws://unused",
     Object.fromEntries(names.map((name) => [name, () => events.push(name)])),
@@ -61,10 +61,7 @@ test.serial(
   async (t) => {
     const { link, during } = await linked(t);
     for (const ms of [500, 1_000, 2_000, 4_000, 8_000, 16_000, 30_000, 30_000])
-      t.deepEqual(
-        [during(ends, ms - 1), link.isUnreachable, during(undefined, 1)],
-        ["unreachable", true, "connects"],
-      );
+      t.deepEqual([during(ends, ms - 1), link.isUnreachable, during(undefined, 1)], ["", true, "connects"]);
     t.deepEqual([during(opens), link.isOpen, link.isUnreachable], ["opened", true, false]);
     link.resetBackoff();
     t.deepEqual([during(ends, 500), link.isOpen], ["closed,connects", false]);
@@ -110,11 +107,12 @@ test.serial("a link that is closed or rejected does not connect again", async (t
   link.close();
   const early = new Link("ws://unused", {});
   early.close();
-  const waiting = new Link("ws://unused", { unreachable() {} });
-  const closing = new Link("ws://unused", { unreachable: () => closing.close() });
+  const waiting = new Link("ws://unused", {});
+  const closing = new Link("ws://unused", {});
   await turn();
   t.is(during(), "connects,connects");
   during(ends);
+  closing.close();
   waiting.close();
   t.is(during(undefined, 99_000), "");
 });
@@ -171,56 +169,23 @@ test.serial(
   },
 );
 
-function copyOf(users, isOfAccount = false) {
-  const stored = users.map((user, i) => ({ key: i + 1, user, server: "s" }));
+test("many updates become one", async (t) => {
+  const stored = [{ key: 1 }, { key: 2 }];
   let key = stored.length;
-  const write = async (_, __, { user, instead }) => {
-    stored.splice(0, stored.length, ...stored.filter((one) => !instead.includes(one.key)), {
-      key: ++key,
-      user,
-      server: "s",
-    });
+  const write = async (_, __, { instead }) => {
+    stored.splice(0, stored.length, ...stored.filter((one) => !instead.includes(one.key)), { key: ++key });
     return key;
   };
-  return { stored, copy: new LocalCopy({ load: async () => stored, write }, "d") };
-}
-
-const keysOf = (updates) => updates.map(({ key }) => key);
-
-test("stored updates wait for the server to name the user, and those of other users stay hidden", async (t) => {
-  for (const [user, keys] of [
-    ["ann", [1, 3]],
-    ["cat", [3]],
-    [undefined, [2, 3]],
-  ]) {
-    const { copy, stored } = copyOf(["ann", "ben", undefined]);
-    t.deepEqual(
-      [await copy.load(), copy.isWithheld, keysOf(copy.release(user)), copy.isWithheld],
-      [[], true, keys, false],
-    );
-    stored.push({ key: 4, user: copy.user }, { key: 5, user: "dan" });
-    t.deepEqual(
-      [keysOf(await copy.load()), copy.identify("dan"), copy.identify(copy.user)],
-      [[4], false, true],
-    );
-  }
-  for (const { copy } of [copyOf([null]), copyOf(["ann"], true)]) t.deepEqual(keysOf(await copy.load()), [1]);
-});
-
-test("a copy is outdated only if it has updates without the user's name, and many updates become one", async (t) => {
-  for (const name of ["identify", "release"])
-    for (const count of [0, 1]) {
-      const { copy } = copyOf([]);
-      if (count > 0) await copy.add(new Uint8Array());
-      copy[name]("ann");
-      t.is(copy.isOutdated, count > 0);
-    }
-  const { copy, stored } = copyOf([null, null]);
+  const copy = new LocalCopy({ load: async () => stored, write }, "d");
   copy.markApplied({ ...(await copy.load())[0], update: new Uint8Array() });
   for (let i = 0; i < 198; i++) await copy.add(new Uint8Array());
   t.is(stored.length, 200);
   await copy.add(new Uint8Array(), () => new Uint8Array());
-  t.deepEqual(keysOf(stored), [2, 202], "an update that this tab has not applied stays");
+  t.deepEqual(
+    stored.map(({ key }) => key),
+    [2, 202],
+    "an update that this tab has not applied stays",
+  );
 });
 
 test("parts of two messages are never mixed, and a closed outbox keeps nothing", (t) => {

@@ -30,12 +30,10 @@ test.serial("a copy is marked until the server has confirmed all its changes", a
   write(page, ", offline");
   t.deepEqual(await marks(world, page), [true]);
   close(page.room);
-  page.setOffline(false);
   await world.runFor(60_000);
   t.deepEqual([await marks(world, page), await server.read()], [[true], "online"]);
-  const again = reopen(page);
-  await is(world, again, "isStored");
-  close(again.room);
+  page.setOffline(false);
+  await world.runFor(60_000);
   t.deepEqual([await marks(world, page), await server.read()], [[false], "online, offline"]);
 });
 

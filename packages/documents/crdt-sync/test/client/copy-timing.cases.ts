@@ -1,4 +1,4 @@
-// A browser's copy that is slow, withheld or cleared, and changes that reach a tab in an unusual way.
+// A browser's copy that is slow or cleared, and changes that reach a tab in an unusual way.
 import { createDocument, createText, schema } from "@coterie/crdt";
 import test from "ava";
 import { encodeAll, isEmpty } from "../../src/client/local-copy-writer.ts";
@@ -18,7 +18,7 @@ async function leaveCopy(world, options) {
   world.isOffline = false;
 }
 
-for (const account of [undefined, "1"])
+for (const account of [null, "1"])
   test.serial(
     `a copy that is read after the page has joined is shown and sent: account ${account}`,
     async (t) => {
@@ -37,32 +37,8 @@ for (const account of [undefined, "1"])
     },
   );
 
-test.serial("a withheld copy is shown if no server answers, but not while one checks the user", async (t) => {
-  using world = new Pages();
-  let authorize = byToken;
-  await served(world, { authorize: (...values) => authorize(...values) });
-  const options = { ...kept, token: "Ann" };
-  await leaveCopy(world, options);
-  authorize = () => new Promise(() => {});
-  const checked = world.open("checked", options);
-  await world.runFor(10_000);
-  t.is(`${checked.content}`, "");
-  world.isOffline = true;
-  world.cut();
-  t.true(await world.until(() => checked.content.length > 0, 100));
-  world.browser.openMs = 50;
-  const late = world.open("late", options);
-  t.true(await world.until(() => late.content.length > 0, 100));
-  globalThis.WebSocket = class {
-    close() {}
-  };
-  const hanging = world.open("hanging", options);
-  await world.settle(hanging.room.loaded);
-  t.is(`${hanging.content}`, "stored, offline");
-});
-
 test.serial(
-  "a withheld copy does not delete other entries of a database that was cleared in the meantime",
+  "a copy does not delete other entries of a database that was cleared in the meantime",
   async (t) => {
     using world = new Pages();
     let delayMs = 0;
@@ -143,21 +119,6 @@ test.serial("a tab stores and sends the updates of a closed tab that had to wait
     for (const { update } of world.browser.kept) copy.apply(update);
     t.deepEqual([await server.read(), String(copy)], [words, words]);
   }
-});
-
-test.serial("tabs exchange what they wrote before the server named their user", async (t) => {
-  using world = new Pages();
-  await served(world, { authorize: async (_, user) => ({ mayWrite: false, user }) });
-  const first = world.open("first", { ...kept, token: "Ann" });
-  t.true(await is(world, first, "isConnected"));
-  world.isOffline = true;
-  const second = world.open("second", { ...kept, token: "Ann" });
-  await world.runFor(100);
-  write(first, "early");
-  await world.runFor(100);
-  t.is(`${second.content}`, "");
-  world.online();
-  t.true(await shows(world, second, "early"));
 });
 
 test.serial("a server that rejects a page's messages ends all its rooms", async (t) => {

@@ -9,11 +9,11 @@ test.serial("a user who may not open a document does not see the previous user's
   await served(world, {
     authorize: async (_, token) => (token === "Ann" ? { mayWrite: true, user: "" } : undefined),
   });
-  const ann = world.open("ann", { ...kept, token: "Ann" });
+  const ann = world.open("ann", { ...kept, account: "ann", token: "Ann" });
   write(ann, "salaries");
   t.true(await world.until(() => ann.room.status.isStored && ann.room.status.isKept));
   ann.close();
-  const bob = world.open("bob", { ...kept, token: "Bob" });
+  const bob = world.open("bob", { ...kept, account: "bob", token: "Bob" });
   t.true(await is(world, bob, "error"));
   await world.runFor(60_000);
   t.is(bob.room.status.error.code, "forbidden");
@@ -25,24 +25,22 @@ test.serial(
   async (t) => {
     using world = new Pages();
     const server = await served(world, { authorize: byToken });
-    const ann = world.open("ann", { ...kept, token: "Ann" });
+    const ann = world.open("ann", { ...kept, account: "ann", token: "Ann" });
     write(ann, "for all");
     t.true(await is(world, ann, "isStored"));
     await server.stop();
     write(ann, ", for Ann");
     t.true(await is(world, ann, "isKept"));
     ann.close();
-    // Offline and without an account, the page cannot tell that this is another user.
-    const early = world.open("early", { ...kept, token: "Bob" });
-    t.true(await shows(world, early, "for all, for Ann"));
+    const early = world.open("early", { ...kept, account: "bob", token: "Bob" });
+    await world.runFor(60_000);
+    t.is(`${early.content}`, "");
     await server.start();
-    t.true(await is(world, early, "error"));
-    t.like(early.room.status, { isKept: false, error: { code: "account" } });
-    const bob = world.open("bob", { ...kept, token: "Bob" });
+    const bob = world.open("bob", { ...kept, account: "bob", token: "Bob" });
     t.true(await shows(world, bob, "for all"));
     t.true(await is(world, bob, "isStored"));
     t.is(await server.read(), "for all");
-    const again = world.open("again", { ...kept, token: "Ann" });
+    const again = world.open("again", { ...kept, account: "ann", token: "Ann" });
     t.true(await shows(world, again, "for all, for Ann"));
     t.true(await shows(world, bob, "for all, for Ann"));
   },
@@ -62,7 +60,8 @@ test.serial("with an account, a document opens offline at once, for that account
   t.true(await is(world, bob, "isKept"));
   t.true(await is(world, other, "isKept"));
   t.deepEqual([`${bob.content}`, `${other.content}`], ["", ""]);
-  t.throws(() => world.open("x", { ...kept, account: "" }), { code: "CRDT_INVALID_ARGUMENT" });
+  for (const account of ["", undefined, 7, false])
+    t.throws(() => world.open("x", { ...kept, account }), { code: "CRDT_INVALID_ARGUMENT" });
 });
 
 test.serial("copies from two servers are kept apart in one database", async (t) => {
@@ -200,21 +199,18 @@ test.serial("a copy is written again after the browser has closed its database w
   t.true(await shows(world, world.open("again", kept), "one two"));
 });
 
-test.serial(
-  "a tab of a known user does not show what an unknown user writes in the same browser",
-  async (t) => {
-    using world = new Pages();
-    await served(world, { authorize: byToken });
-    const bob = world.open("bob", { ...kept, token: "Bob" });
-    t.true(await is(world, bob, "isConnected"));
-    world.isOffline = true;
-    const ann = world.open("ann", { ...kept, token: "Ann" });
-    await world.runFor(10_000);
-    write(ann, "secret");
-    await world.runFor(1_000);
-    t.is(`${bob.content}`, "");
-  },
-);
+test.serial("a tab of a signed-in user does not show what a guest writes in the same browser", async (t) => {
+  using world = new Pages();
+  await served(world, { authorize: byToken });
+  const bob = world.open("bob", { ...kept, account: "bob", token: "Bob" });
+  t.true(await is(world, bob, "isConnected"));
+  world.isOffline = true;
+  const ann = world.open("ann", { ...kept, token: "Ann" });
+  await world.runFor(10_000);
+  write(ann, "secret");
+  await world.runFor(1_000);
+  t.is(`${bob.content}`, "");
+});
 
 test.serial("retry opens a room that a damaged update in the copy has closed", async (t) => {
   using world = new Pages();

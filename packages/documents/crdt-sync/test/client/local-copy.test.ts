@@ -196,6 +196,71 @@ inBrowser("a real browser orders the writes of closed rooms, and marks unsent co
   t.deepEqual(seen, ["abcdef", [false], [true], []]);
 });
 
+/** What a page of 1.2.0 stores for a text: "Sent", and then " and unsent", which the server has not confirmed. */
+const oldUpdates = [
+  "c101010a01086f6c642070616765000001400053656e7407a54403",
+  "c101010a01086f6c642070616765000401b40120616e6420756e73656e741716625e",
+];
+
+for (const [who, account, user] of [
+  ["without sign-in", null, null],
+  ["with sign-in", "id of ann", "ann"],
+  ["that had an account", "id of ann", undefined],
+] as const)
+  inBrowser(`a real browser opens and uploads the copies of a 1.x page ${who}`, async (t) => {
+    const { url, documents, stop } = await served(
+      t,
+      account ? { authorize: ({ token }) => ({ rights: "write", user: token }) } : {},
+    );
+    const open = await profile(t);
+    const name = user === undefined ? JSON.stringify(["coterie", "app", account]) : "app";
+    const setup = await open(url, { keep: "unused", token: "other" });
+    await setup.evaluate(
+      async ([name, server, user, updates]) => {
+        client[Symbol.dispose]();
+        const request = indexedDB.open(name, 1);
+        request.onupgradeneeded = () => {
+          const store = request.result.createObjectStore("updates", { autoIncrement: true });
+          store.createIndex("document", "document");
+          for (const document of ["notes", "closed"])
+            for (const bytes of updates)
+              store.add({ document, update: Uint8Array.from(bytes), server, user });
+        };
+        await new Promise((resolve) => Object.assign(request, { onsuccess: resolve }));
+        request.result.close();
+      },
+      [name, `${url}/`, user, oldUpdates.map((hex) => [...Buffer.from(hex, "hex")])] as const,
+    );
+    if (account) {
+      const bob = await open(url, { account: "id of bob", token: "bob" });
+      await is(bob, "isStored");
+      t.is(await shown(bob), "");
+      await bob.close();
+    }
+    const page = await open(url, { account, token: "ann" });
+    await shows(page, "Sent and unsent");
+    await Promise.all([is(page, "isStored"), is(page, "isKept")]);
+    for (const document of ["notes", "closed"])
+      await until(async () => (await documents.use(document, String)) === "Sent and unsent");
+    await stop();
+    await shows(await open(url, { account }), "Sent and unsent");
+    await page.evaluate(() => client.deleteKept());
+    t.is(await countKept(page), 0);
+  });
+
+inBrowser("a real browser asks before it closes a tab with unsaved work", async (t) => {
+  const { url, stop } = await served(t);
+  const page = await (await profile(t))(url);
+  await is(page, "isStored");
+  await stop();
+  await page.mouse.click(1, 1);
+  await page.evaluate(() => fill(true));
+  await write(page, "unsaved");
+  const [dialog] = await Promise.all([page.waitForEvent("dialog"), page.close({ runBeforeUnload: true })]);
+  t.is(dialog.type(), "beforeunload");
+  await dialog.accept();
+});
+
 needs(
   "nginx and Chromium",
   nginx && chromium,

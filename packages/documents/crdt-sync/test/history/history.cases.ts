@@ -6,7 +6,11 @@ import { connectDocuments } from "../../src/client.ts";
 import { historyOf } from "../../src/history/index.ts";
 import { serve } from "../support/served.ts";
 
-const authorize = ({ token }) => ({ rights: token === "reader" ? "read" : "write", user: token });
+const authorize = ({ token }) => ({
+  rights: token === "reader" ? "read" : "write",
+  user: token,
+  history: true,
+});
 
 async function open(t, url, token, content = createText({ replica: crypto.randomUUID() })) {
   const client = connectDocuments(url, { token });
