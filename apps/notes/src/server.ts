@@ -30,7 +30,8 @@ export async function serveNotes(directory: string, port: number): Promise<Notes
       const role = session && roleIn(shares, document, session.user);
       if (session === undefined || role === undefined) return undefined;
       const expiresInMs = session.endsMs - Date.now();
-      return { rights: role === "reader" ? "read" : "write", user: session.user, expiresInMs };
+      // A list is shared with its versions.
+      return { rights: role === "reader" ? "read" : "write", user: session.user, history: true, expiresInMs };
     },
   });
   const api = apiOf(accounts, new Lists(documents, shares), documents);

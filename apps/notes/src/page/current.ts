@@ -15,7 +15,7 @@ export const createList = (): List => createDocument(list);
 export const content = createList();
 export const client = connectDocuments("/", {
   keep: "coterie-notes",
-  account: session?.user,
+  account: session?.user ?? null,
   token: session?.key ?? "",
 });
 export const room = client.open(name, content);

@@ -9,7 +9,7 @@ import { closeOthers, editorOf, setReadOnly } from "./editors.ts";
 import { accessOf, listActions, navigation, noticeOf, onSessionEnded } from "./frame.ts";
 import { me, people, placesIn } from "./people.ts";
 import { SavedState } from "./saved.ts";
-import { hasSignedOut, session, unsentLists } from "./session.ts";
+import { session, unsentLists } from "./session.ts";
 
 const undo = content.trackUndo();
 const saved = new SavedState(() => room.status, draw);
@@ -121,19 +121,11 @@ function draw(): void {
   );
 }
 
-let hasWritten = false;
-content.onChange(({ origin }) => {
-  hasWritten ||= origin === "local";
-  queueMicrotask(() => saved.update());
-});
+content.onChange(() => queueMicrotask(() => saved.update()));
 room.onStatus(() => saved.update());
 onSessionEnded(draw);
 room.others.onChange(draw);
 room.others.set(me);
-addEventListener("beforeunload", (event) => {
-  const isDiscarded = hasSignedOut() || refusal() === "deleted";
-  if (hasWritten && !isDiscarded && !room.status.isStored && !room.status.isKept) event.preventDefault();
-});
 // Browsers allow service workers only on HTTPS and loopback. Without one, the page needs the server to open.
 navigator.serviceWorker?.register("/service-worker.js").catch(() => {});
 draw();

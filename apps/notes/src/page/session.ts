@@ -20,8 +20,6 @@ export const session: Session | undefined = read(sessionItem);
 /** False in the moment between a sign-out and the reload, in which nothing may be stored. */
 const isCurrent = (): boolean => session !== undefined && read<Session>(sessionItem)?.key === session.key;
 
-export const hasSignedOut = (): boolean => session !== undefined && read(sessionItem) === undefined;
-
 addEventListener("storage", () => {
   if (read<Session>(sessionItem)?.key !== session?.key) location.reload();
 });
