@@ -132,7 +132,7 @@ test.serial("a handle that is used again gets its room, its name and its presenc
 
 test.serial("a document that was denied at first is loaded after a retry", async (t) => {
   using world = new Pages();
-  let grant;
+  let grant: object | undefined;
   await new Server(world, "s", { authorize: async () => grant }).start();
   const { handle, unmount } = await mount(world);
   await world.runFor(100);

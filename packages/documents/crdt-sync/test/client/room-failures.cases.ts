@@ -6,7 +6,7 @@ import { Pages } from "../support/pages.ts";
 
 test.serial("loaded rejects after an error or a closing, and is renewed by retry", async (t) => {
   using world = new Pages();
-  let grant;
+  let grant: object | undefined;
   await served(world, { authorize: async () => grant });
   const { room, client, content } = world.open("page", kept);
   await t.throwsAsync(world.settle(room.loaded), { code: "forbidden" });
