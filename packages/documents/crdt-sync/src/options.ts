@@ -54,7 +54,7 @@ export interface ServeOptions {
   /**
    * Called each time a client opens a document. Returns the client's access rights, or `undefined` to deny access. If the function throws
    * or takes more than 15 seconds, the client retries.
-   * Default: clients on the server's machine may write, unless they come through a proxy. All others are denied.
+   * Without this option, the server admits only local clients that use no proxy. Default: these may write.
    */
   readonly authorize?: (
     visit: Visit,

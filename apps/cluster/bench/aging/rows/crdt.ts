@@ -81,7 +81,5 @@ function edits(edit: (root: Root, at: number) => void): Call {
 
 async function documents(fixture: Fixture) {
   const hosts = await fixture.hosts(two);
-  return (
-    await Promise.all(hosts.map((host) => serveDocuments(host, { content, peers: two })))
-  )[0]!;
+  return (await Promise.all(hosts.map((host) => serveDocuments(host, { content, peers: two }))))[0]!;
 }
