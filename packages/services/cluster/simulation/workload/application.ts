@@ -309,7 +309,7 @@ export async function openApplication(
         "notes",
         (text) => void (text as { insert(at: number, text: string): unknown }).insert(0, `${id} `),
       );
-      // `use` does not wait for the disk. An import does, even if it changes nothing.
+      // Exports and imports run under faults too.
       for await (const notes of documents.export({ names: ["notes"], ...wait }))
         await documents.import(notes, wait);
       return cluster.host.id;
