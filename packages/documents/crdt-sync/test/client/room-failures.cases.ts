@@ -51,7 +51,7 @@ test.serial("a room tells the editors of its document whether the user may write
 });
 
 /** The options of a writer with exactly this id. */
-const exact = (id) => ({ replica: id });
+const exact = (id) => ({ unsafeReplicaId: id });
 const board = schema.map({ text: schema.text(), votes: schema.counter(), color: schema.lwwRegister() });
 const kinds = {
   text: (content, words) => content.insert(0, words),
@@ -119,9 +119,7 @@ for (const [kind, edit] of Object.entries(kinds)) {
   test.serial(`a page's changes may reach the server through another page: ${kind}`, async (t) => {
     using world = new Pages();
     await serve(world);
-    const [ann, bob] = ["ann", "bob"].map((replica) =>
-      world.open("", { content: create({ replica: `${replica} !123456789` }) }),
-    );
+    const [ann, bob] = ["ann", "bob"].map((replica) => world.open("", { content: create({ replica }) }));
     ann.setOffline(true);
     edit(ann.content, "Hi!");
     bob.content.apply(ann.content.updateSince(bob.content.version()));

@@ -124,7 +124,7 @@ test.serial("a room that cannot go on leaves with an error, and ignores later me
   for (const mayWrite of [true, false]) {
     const { room, content, said, joined } = scripted(world, {
       // A drawn id, whose operations may have reached the server through another client.
-      content: createDocument(schema.text(), { replica: "a !123456789" }),
+      content: createDocument(schema.text(), { replica: "a" }),
     });
     content.root.insert(0, "words");
     const version = encodeDocumentVersion(content.version());

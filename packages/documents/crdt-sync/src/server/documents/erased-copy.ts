@@ -42,6 +42,6 @@ export class ErasedCopy {
 
   #decode(): Content {
     const original = this.#original();
-    return decodeLike(original, encodeWithoutHistory(original), { replica: original.replica });
+    return decodeLike(original, encodeWithoutHistory(original));
   }
 }
