@@ -1,11 +1,11 @@
 import { useKind } from "./document/contents/sequences.ts";
-import { kindInference } from "./document/exchange/receive-update.ts";
 import * as parts from "./document/parts.ts";
 import type { SchemaParts } from "./document/schema/schema.ts";
 import { type Maker, makers } from "./document/schema/signature.ts";
 import { formattedText, movableValues, plainText, values } from "./document/sequence-kinds.ts";
 import { includeLattices } from "./document/with-lattices.ts";
-import { withInferredKinds } from "./legacy/infer-kinds.ts";
+import { inferKinds } from "./legacy/infer-kinds.ts";
+import { kindInference } from "./legacy/keyed.ts";
 
 /** All parts of a schema. To keep a page's bundle small, import only the parts that you need from `@coterie/crdt/parts`. */
 export const schema: SchemaParts = { ...parts };
@@ -16,4 +16,4 @@ export const schema: SchemaParts = { ...parts };
 for (const kind of [plainText, formattedText, values, movableValues]) useKind(kind);
 for (const [name, maker] of Object.entries(schema)) if (name !== "map") makers.set(name, maker as Maker);
 includeLattices();
-kindInference.provided = withInferredKinds;
+kindInference.provided = inferKinds;

@@ -70,6 +70,13 @@ export function checkEncoding(options: object): void {
       "encode always includes the lengths of the parts. Remove the option lengths.",
     );
   refuseUnknown("encode", options, ENCODE_OPTIONS);
+  checkAlwaysOn("compact", (options as { readonly compact?: unknown } | null)?.compact);
+}
+
+/** For an option that asks for what is always done. */
+export function checkAlwaysOn(name: string, value: unknown): void {
+  if (value !== undefined && value !== true)
+    throw new InvalidArgumentError(`There is only one format. Remove the option ${name}.`);
 }
 
 /** Throws for an unknown option. Only a plain object counts as options, because a callback gets an index or an event here. */

@@ -1,6 +1,6 @@
-import { checkEncoding, checkFunction, checkReturned, refuseUnknown } from "../arguments.ts";
+import { checkAlwaysOn, checkEncoding, checkFunction, checkReturned, refuseUnknown } from "../arguments.ts";
 import { isBytes } from "../bytes/is-bytes.ts";
-import { CrdtError, InvalidArgumentError } from "../errors.ts";
+import { InvalidArgumentError } from "../errors.ts";
 import type { ApplyReport } from "../sequence/engine.ts";
 import type { Undo, UndoOptions } from "../sequence/undo/undo.ts";
 import { covers, type Tally } from "../sequence/version.ts";
@@ -9,22 +9,17 @@ import { assign } from "./assign/plan.ts";
 import { latticeAccess } from "./contents/writing.ts";
 import type { DocumentState, OpenOptions } from "./document-state.ts";
 import type { DocumentListener } from "./events.ts";
-import { expanded } from "./exchange/apply-update.ts";
-import { missingCause, ownUpdate, updateFrom, updateSince } from "./exchange/exchange.ts";
+import { ownUpdate, updateFrom, updateSince } from "./exchange/outgoing.ts";
 import { applyWaiting, openState, receiveUpdate } from "./exchange/receive-update.ts";
 import { epochOf } from "./forgetting/epoch-of.ts";
 import { beginEpoch, beginEpochForAll } from "./forgetting/new-epoch.ts";
 import { reload } from "./forgetting/reload.ts";
 import { encodeDocument } from "./formats/document.ts";
-import { decodeShort } from "./formats/short-update.ts";
-import { DOCUMENT } from "./formats/stored-document.ts";
-import { COMPACT_FORMAT, FORMAT, UPDATE } from "./formats/update.ts";
-import { countOf, isDiscarded } from "./history/history.ts";
 import { changesBetween, readingAt } from "./history/time-travel.ts";
 import { latticePlugin } from "./lattices/lattice-plugin.ts";
 import type { DocumentEncodeOptions } from "./options.ts";
 import type { Schema } from "./schema/schema.ts";
-import { checkDocumentVersion, type DocumentVersion, isLengthsNeeded, needsLengths } from "./version.ts";
+import { checkDocumentVersion, type DocumentVersion } from "./version.ts";
 import { viewOf } from "./views/views.ts";
 
 export class DocumentReplica {
@@ -94,24 +89,19 @@ export class DocumentReplica {
 
   takeUpdate(options?: { readonly compact?: boolean }): Uint8Array | undefined {
     refuseUnknown("takeUpdate", options, ["compact"]);
+    checkAlwaysOn("compact", options?.compact);
     this.#assertClosed();
     const state = this.#state;
-    const { replica, history, epoch, taken: from, raw } = state;
+    const { replica, history, epoch, taken: from } = state;
     const next = history.next(replica);
     if (next === from) return undefined;
     const { own, causes } = this.#beforeRemote ?? this.#takeCauses();
     this.#beforeRemote = undefined;
     state.taken = next;
-    if (own === next) {
-      if (raw?.lacksOwnDeltas(from)) return raw.encode(UPDATE);
-      const format = state.options.shortUpdates ? "short" : undefined;
-      return ownUpdate(state, replica, from, causes, options?.compact && !raw ? "compact" : format);
-    }
+    if (own === next) return ownUpdate(state, replica, from, causes);
     // The remote operations may depend on the first of these local operations, and the last local operation may depend on the
     // remote ones. In separate updates, each side would wait for the other, so the update includes both.
-    const firsts = history.changed(epoch.base).set(replica, from);
-    if (raw === undefined) return updateFrom(state, firsts, causes);
-    return this.updateSince({ ...this.version(), seen: new Map([...history.version(), ...firsts]) });
+    return updateFrom(state, history.changed(epoch.base).set(replica, from), causes);
   }
 
   /**
@@ -129,45 +119,12 @@ export class DocumentReplica {
   updateSince(version: DocumentVersion, summary?: Uint8Array): Uint8Array {
     this.#assertClosed();
     checkDocumentVersion(version);
-    const { raw } = this.#state;
-    if (raw?.isNeededAt(version.seen)) return raw.encode(UPDATE);
-    const update = updateSince(this.#state, version, isBytes(summary) ? summary : undefined);
-    if (!isLengthsNeeded(version)) return update;
-    return latticePlugin.provided?.withLengths(update, this.#state.contents.lattices) ?? update;
+    return updateSince(this.#state, version, isBytes(summary) ? summary : undefined);
   }
 
   summary(): Uint8Array | undefined {
     this.#assertClosed();
     return latticePlugin.provided?.summaryOf(this.#state.contents.lattices, this.#state.history);
-  }
-
-  portable(bytes: Uint8Array, lengths = false): Uint8Array {
-    const { lattices } = this.#state.contents;
-    const long = bytes[1] === COMPACT_FORMAT ? this.#expanded(bytes) : bytes;
-    if (!lengths || long[0] !== UPDATE || long[1] !== FORMAT) return long;
-    try {
-      return latticePlugin.provided?.withLengths(long, lattices) ?? long;
-    } catch (error) {
-      // The update of a writer with another schema may have parts that this replica cannot measure.
-      if (error instanceof CrdtError) return long;
-      throw error;
-    }
-  }
-
-  #expanded(bytes: Uint8Array): Uint8Array {
-    const state = this.#state;
-    if (bytes[0] === DOCUMENT) return expanded(state, bytes);
-    const update = decodeShort(bytes, state);
-    if ("digest" in update || missingCause(state, update))
-      throw new InvalidArgumentError("Only an update that this replica has applied can be converted.");
-    const { replica, from, runs } = update.sections[0]!;
-    if (
-      from + countOf(runs) === state.history.next(replica) &&
-      !state.history.since(replica, from).some(isDiscarded)
-    )
-      return updateFrom(state, new Map([[replica, from]]), update.causes);
-    // Later operations may depend on any others, and these on the update. Only the whole document is sure to apply.
-    return this.encode();
   }
 
   apply(bytes: Uint8Array): ApplyReport {
@@ -199,21 +156,20 @@ export class DocumentReplica {
   }
 
   version(): DocumentVersion {
-    const { version, raw, awaitsLengths } = this.#state;
-    return awaitsLengths || raw ? needsLengths(version) : version;
+    return this.#state.version;
   }
 
   tally(): Tally {
-    const { history, epoch, raw, awaitsLengths } = this.#state;
+    const { history, epoch } = this.#state;
     const { size: total, lastWriter: writer } = history;
-    const rest = `${epoch.number} ${epoch.mark} ${awaitsLengths || raw !== undefined}`;
+    const rest = `${epoch.number} ${epoch.mark}`;
     return { total, writer, count: history.next(writer), rest, applies: this.#applies };
   }
 
   encode(options: DocumentEncodeOptions = {}): Uint8Array {
     checkEncoding(options);
     this.#assertClosed();
-    return this.#state.raw?.encode(DOCUMENT, options.compression) ?? encodeDocument(this.#state, options);
+    return encodeDocument(this.#state, options);
   }
 
   at(version: DocumentVersion): unknown {
@@ -253,17 +209,14 @@ export class DocumentReplica {
     if (!this.#canForget(version)) return undefined;
     // The update is for all replicas that have seen the previous epoch completely, whether or not they have started this epoch.
     const before = { epoch: Math.max(0, epoch.number - 1), mark: epoch.mark, seen: epoch.base };
-    const update = updateSince(this.#state, before);
-    // Always add lengths. The recipient may have an older schema, and cannot request the lengths later, because all replicas
-    // will have discarded this history.
-    const forgotten = latticePlugin.provided?.withLengths(update, this.#state.contents.lattices) ?? update;
+    const forgotten = updateSince(this.#state, before);
     beginEpochForAll(this.#state, version);
     return forgotten;
   }
 
-  /** Whether there is history to discard. False if the document has parts that this program's schema lacks. */
+  /** Whether there is history to discard. */
   #canForget(version: ReadonlyMap<string, number>): boolean {
-    return !this.#state.raw && !covers(this.#state.epoch.base, version);
+    return !covers(this.#state.epoch.base, version);
   }
 
   #assertClosed(): void {

@@ -8,7 +8,6 @@ import { Writing } from "./contents/writing.ts";
 import { type Epoch, FIRST_EPOCH } from "./epoch.ts";
 import { Events } from "./events.ts";
 import type { Replica } from "./exchange/exchange.ts";
-import type { RawDocument } from "./exchange/raw-document.ts";
 import { Members } from "./forgetting/members.ts";
 import { insertPlaceholder } from "./forgetting/rebase.ts";
 import { decodeInto } from "./formats/document.ts";
@@ -36,15 +35,11 @@ export class DocumentState implements Replica {
   readonly members: Members | undefined;
   history: History;
   epoch: Epoch = FIRST_EPOCH;
-  /** All updates as received, starting with the first update that contained parts unknown to the schema. */
-  raw: RawDocument | undefined;
-  /** Whether a pending update has unknown parts, so that its operations must be requested again with the parts' lengths. */
-  awaitsLengths = false;
   /** The number of local operations that `takeUpdate` has returned. */
   taken = 0;
 
-  /** Creates an empty document. `skipsUnknown` allows loading bytes with parts that the schema lacks. */
-  constructor(schema: Schema, given: OpenOptions, skipsUnknown = false) {
+  /** Creates an empty document. */
+  constructor(schema: Schema, given: OpenOptions) {
     checkOptions(given);
     const options = withId(given);
     const { replica, members, history, nowMs = noClock, pendingBytesMax = PENDING_BYTES_MAX } = options;
@@ -60,7 +55,6 @@ export class DocumentState implements Replica {
         this.writing.opened(part);
       },
     );
-    this.contents.lattices.skipsUnknown = skipsUnknown;
     this.contents.epoch = () => this.epoch;
     this.events.contents = this.contents;
     const nothing = { seen: new Map(), lattices: undefined };

@@ -31,11 +31,8 @@ export interface DocumentOptions extends SequenceOptions {
 }
 
 export interface DocumentEncodeOptions extends EncodeOptions {
-  /**
-   * Use a format that is several times smaller and opens faster. It has no effect if
-   * history is included, or if a part has a custom codec. Default false.
-   */
-  readonly compact?: boolean;
+  /** @deprecated There is only one format. */
+  readonly compact?: true;
 }
 
 const OPTIONS = [...SEQUENCE_OPTIONS, "members", "nowMs", "historyBytesMax", "partsMax"];

@@ -31,6 +31,7 @@ import type {
 } from "./schema/schema.ts";
 import { checkSchema } from "./schema/shape.ts";
 import { includeCodecs, type Maker, makers } from "./schema/signature.ts";
+import { storedCodec } from "./schema/stored-codecs.ts";
 import { formattedText, movableValues, plainText, values } from "./sequence-kinds.ts";
 import { includeItems } from "./views/whole-items.ts";
 import { includeLattices } from "./with-lattices.ts";
@@ -87,18 +88,18 @@ export const movableList: SchemaParts["movableList"] = <T>(codec: Codec<T> = jso
 };
 
 export const gSet: SchemaParts["gSet"] = <T extends Key>(codec: Codec<T> = anyKey as Codec<T>) =>
-  leafSchema(gSet, "gSet", growingSetLeaf(checkedCodec(codec)), codec);
+  leafSchema(gSet, "gSet", growingSetLeaf(leafCodec(codec)), codec);
 
 export const twoPhaseSet: SchemaParts["twoPhaseSet"] = <T extends Key>(
   codec: Codec<T> = anyKey as Codec<T>,
-) => leafSchema(twoPhaseSet, "twoPhaseSet", twoPhaseSetLeaf(checkedCodec(codec)), codec);
+) => leafSchema(twoPhaseSet, "twoPhaseSet", twoPhaseSetLeaf(leafCodec(codec)), codec);
 
 export const orSet: SchemaParts["orSet"] = <T extends Key>(codec: Codec<T> = anyKey as Codec<T>) =>
-  leafSchema(orSet, "orSet", setLeaf(addWins(checkedCodec(codec))), codec);
+  leafSchema(orSet, "orSet", setLeaf(addWins(leafCodec(codec))), codec);
 
 export const removeWinsSet: SchemaParts["removeWinsSet"] = <T extends Key>(
   codec: Codec<T> = anyKey as Codec<T>,
-) => leafSchema(removeWinsSet, "removeWinsSet", strictSetLeaf(removeWins(checkedCodec(codec))), codec);
+) => leafSchema(removeWinsSet, "removeWinsSet", strictSetLeaf(removeWins(leafCodec(codec))), codec);
 
 export const enableWinsFlag: SchemaParts["enableWinsFlag"] = () =>
   leafSchema(enableWinsFlag, "enableWinsFlag", flagLeaf(enableWins));
@@ -120,15 +121,19 @@ export const minRegister: SchemaParts["minRegister"] = () =>
   leafSchema(minRegister, "minRegister", lowestLeaf);
 
 export const lwwRegister: SchemaParts["lwwRegister"] = <T>(codec: Codec<T> = json as Codec<T>) =>
-  leafSchema(lwwRegister, "lwwRegister", registerLeaf(checkedCodec(codec)), codec);
+  leafSchema(lwwRegister, "lwwRegister", registerLeaf(leafCodec(codec)), codec);
 
 export const mvRegister: SchemaParts["mvRegister"] = <T>(codec: Codec<T> = json as Codec<T>) =>
-  leafSchema(mvRegister, "mvRegister", siblingsLeaf(checkedCodec(codec)), codec);
+  leafSchema(mvRegister, "mvRegister", siblingsLeaf(leafCodec(codec)), codec);
 
 export const movableTree: SchemaParts["movableTree"] = () => {
   includePlanner("movableTree", planTree);
   return leafSchema(movableTree, "movableTree", treeLeaf);
 };
+
+function leafCodec<T>(codec: Codec<T>): Codec<T> {
+  return storedCodec(listCodec(codec));
+}
 
 function listCodec<T>(codec: Codec<T>): Codec<T> {
   includeCodecs();

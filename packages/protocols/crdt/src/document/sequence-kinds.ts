@@ -16,6 +16,7 @@ import { Rebase } from "./forgetting/rebase.ts";
 import { MovableListRebase } from "./forgetting/rebase-movable-list.ts";
 import { RichTextRebase } from "./forgetting/rebase-rich-text.ts";
 import type { ListSchema, MovableListSchema, RichTextSchema, TextSchema } from "./schema/schema.ts";
+import { storedCodec } from "./schema/stored-codecs.ts";
 import { FormattedTextView, ItemsView, PlainTextView, ValuesView } from "./views/sequence-views.ts";
 
 const factories = new WeakMap<SequenceOptions, TextFactory>();
@@ -47,9 +48,9 @@ export const formattedText: SequenceKind<RichTextSchema> = {
 
 export const values: SequenceKind<ListSchema<unknown>> = {
   name: "list",
-  empty: ({ codec }, options) => createList(codec, options),
-  decoded: ({ codec }, bytes, options) => decodeList(codec, bytes, options),
-  content: ({ codec }) => new Values(codec),
+  empty: ({ codec }, options) => createList(storedCodec(codec), options),
+  decoded: ({ codec }, bytes, options) => decodeList(storedCodec(codec), bytes, options),
+  content: ({ codec }) => new Values(storedCodec(codec)),
   View: ValuesView,
   plan: planList,
   Rebase,
@@ -57,9 +58,10 @@ export const values: SequenceKind<ListSchema<unknown>> = {
 
 export const movableValues: SequenceKind<MovableListSchema<unknown>> = {
   name: "movableList",
-  empty: ({ codec }, options) => createMovableList(codec, { ...options, records: true }),
-  decoded: ({ codec }, bytes, options) => decodeMovableList(codec, bytes, { ...options, records: true }),
-  content: ({ codec }) => new Slots(codec),
+  empty: ({ codec }, options) => createMovableList(storedCodec(codec), { ...options, records: true }),
+  decoded: ({ codec }, bytes, options) =>
+    decodeMovableList(storedCodec(codec), bytes, { ...options, records: true }),
+  content: ({ codec }) => new Slots(storedCodec(codec)),
   View: ItemsView,
   plan: planMovableList,
   Rebase: MovableListRebase,

@@ -24,19 +24,8 @@ export interface DocumentVersion {
 const VERSION = 0xc8;
 const FORMAT = 1;
 
-/** A replica with unknown parts adds this id to its version, to request the lengths that are needed to skip the parts. */
+/** In 1.x, a replica with unknown parts added this id to its versions. */
 const LENGTHS = "~lengths";
-const needingLengths = new WeakSet<DocumentVersion>();
-
-/** Marks a version as a request for lengths. */
-export function needsLengths(version: DocumentVersion): DocumentVersion {
-  needingLengths.add(version);
-  return version;
-}
-
-export function isLengthsNeeded(version: DocumentVersion): boolean {
-  return needingLengths.has(version);
-}
 
 /** Encodes a version, to request missing changes from a peer. Equal versions have equal bytes. Throws InvalidArgumentError. */
 export function encodeDocumentVersion(version: DocumentVersion): Uint8Array {
@@ -47,7 +36,7 @@ export function encodeDocumentVersion(version: DocumentVersion): Uint8Array {
   writer.byte(FORMAT);
   writer.uint(epoch);
   writer.uint(mark);
-  writeVersion(writer, isLengthsNeeded(version) ? new Map([...seen, [LENGTHS, 1]]) : seen);
+  writeVersion(writer, seen);
   return writer.sealed();
 }
 
@@ -58,7 +47,8 @@ export function decodeDocumentVersion(bytes: Uint8Array): DocumentVersion {
     throw new CorruptBytesError("they do not hold the version of a document");
   const [epoch, mark, seen] = [reader.uint(), reader.uint(), readVersion(reader)];
   reader.finish();
-  return seen.delete(LENGTHS) ? needsLengths({ epoch, mark, seen }) : { epoch, mark, seen };
+  seen.delete(LENGTHS);
+  return { epoch, mark, seen };
 }
 
 export function checkDocumentVersion(version: DocumentVersion): void {

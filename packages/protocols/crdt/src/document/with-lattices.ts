@@ -1,5 +1,6 @@
 import { enableWinsFlag } from "../flags/flags.ts";
 import { OrderedLookup } from "../kernel/ordered-lookup.ts";
+import { KeyedLattices, readShortChange } from "../legacy/keyed-lattices.ts";
 import { pairMoves } from "./assign/hidden-moves.ts";
 import { movePairing } from "./assign/plan.ts";
 import { planLattice } from "./assign/plan-lattices.ts";
@@ -10,15 +11,18 @@ import { latticeAccess } from "./contents/writing.ts";
 import { markShape } from "./entries/entry.ts";
 import { recordLookup } from "./entries/key-lookup.ts";
 import { listOrders } from "./events.ts";
-import { stateSince, summaryOf } from "./exchange/summary.ts";
-import { readChange, writeChange } from "./formats/change.ts";
-import { includeLatticeFormat } from "./formats/document.ts";
-import { withLengths } from "./formats/lengths.ts";
+import { readSummary, stateSince, summaryOf } from "./exchange/summary.ts";
+import { bytesOf, readChange, writeChange } from "./formats/change.ts";
+import { DeletedParts } from "./formats/deleted-parts.ts";
+import { Packer } from "./formats/packer.ts";
+import { Packing } from "./formats/packing.ts";
+import { checkHistory, readPastChanges, writePastChanges } from "./formats/past-changes.ts";
+import { decodeState, encodeState, readState, writeState } from "./formats/state.ts";
 import { addToBatch, changesOf } from "./lattices/batches.ts";
-import { deltaWriter, writeDeltas } from "./lattices/change.ts";
 import { latticeChange, latticeChanges } from "./lattices/lattice-changes.ts";
 import { latticePlugin } from "./lattices/lattice-plugin.ts";
 import { Lattices, mutate } from "./lattices/lattices.ts";
+import { resultOf } from "./lattices/result.ts";
 import { type FlagView, flagLeaf } from "./leaves/flag.ts";
 import type { LeafSchema } from "./schema/schema.ts";
 import { shapeOf } from "./schema/shape.ts";
@@ -43,14 +47,25 @@ export function includeLattices(): void {
   movePairing.provided = pairMoves;
   listOrders.provided = orderEvents;
   markShape.provided = shapeOf(presence);
-  includeLatticeFormat();
-  deltaWriter.provided = writeDeltas;
   recordLookup.provided = OrderedLookup;
   latticePlugin.provided = {
     lattices: (shape) => new Lattices(shape),
     writeChange,
     readChange,
-    withLengths,
+    bytesOf,
+    writeState,
+    readState,
+    encodeState,
+    decodeState,
+    writePastChanges,
+    readPastChanges,
+    checkHistory,
+    resultOf,
+    readSummary,
+    DeletedParts,
+    KeyedLattices,
+    readShortChange,
+    packer: (contents, reader) => new Packer(new Packing(contents, reader)),
     summaryOf,
     stateSince,
     recordValue,

@@ -1,5 +1,6 @@
 import { decodedPart, type SequencePart, sequenceOptionsOf } from "../document/contents/sequences.ts";
 import { isDiscarded } from "../document/history/history.ts";
+import { encodedLattices } from "../document/lattices/lattice-plugin.ts";
 import { dropRemoved } from "../sequence/history/time-travel.ts";
 import type { SequenceOptions } from "../sequence/options.ts";
 import type { Version } from "../sequence/version.ts";
@@ -39,7 +40,7 @@ export function eraseHistory(content: Content): void {
     state.events.unfollowOthers();
     state.writing.forgetSteps();
   }
-  history.restart(contents.lattices.encoded());
+  history.restart(encodedLattices(contents.lattices));
 }
 
 /** A movable list finds its overwritten values while it is decoded. */

@@ -22,6 +22,12 @@ export class DotColumns {
     return false;
   }
 
+  /** Whether this store has a dot of a replica in a range. */
+  hasWithin(id: string, from: number, to: number): boolean {
+    const gaps = this.gapsIn(id, [from, to]);
+    return gaps[0] !== from || gaps[1] !== to;
+  }
+
   /** The dots of a context that are not in this store. Throws the context's TooLargeError if they form too many ranges. */
   missingFrom(context: ReadonlyCausalContext): CausalContext {
     const missing: Record<string, readonly number[]> = Object.create(null);

@@ -64,7 +64,7 @@ export function sortedDots<Entry extends Dot>(
       for (const entry of store) writeEntry(writer, entry);
     },
     read(reader) {
-      const size = reader.count(2);
+      const size = reader.count();
       // An array that grows from empty would allocate room for sixteen dots, but most stores have only one.
       return size === 1 ? [readEntry(reader)] : readSorted(size, () => readEntry(reader), compareDots);
     },

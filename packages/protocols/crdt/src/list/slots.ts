@@ -65,6 +65,10 @@ export class Slots<T> extends Values<Slot<T>> {
     super(slotCodec(checkedCodec(codec)));
   }
 
+  override stageWith(codec: Codec<never> | undefined): void {
+    super.stageWith(codec && (slotCodec(codec) as Codec<never>));
+  }
+
   override references(stagedAt: number, count: number): readonly ElementId[] {
     const references: ElementId[] = [];
     for (let at = stagedAt; at < stagedAt + count; at++) {

@@ -16,6 +16,9 @@ export class Values<T> extends PlainContent implements ShownContent<T[]> {
   readonly #columns: (T | typeof GONE)[][] = [];
   readonly #stage: (T | typeof GONE)[] = [];
 
+  /** Reads the staged values in place of the list's codec. */
+  #reading: Codec<T> | undefined;
+
   constructor(codec: Codec<T>) {
     super();
     this.#codec = checkedCodec(codec);
@@ -63,10 +66,14 @@ export class Values<T> extends PlainContent implements ShownContent<T[]> {
     this.#columns[replica]![at] = value;
   }
 
+  stageWith(codec: Codec<never> | undefined): void {
+    this.#reading = codec;
+  }
+
   stage(reader: Reader, count: number): number {
     reader.expect(count);
     const at = this.#stage.length;
-    for (let i = 0; i < count; i++) this.#stage.push(readWith(this.#codec, reader));
+    for (let i = 0; i < count; i++) this.#stage.push(readWith(this.#reading ?? this.#codec, reader));
     return at;
   }
 

@@ -5,12 +5,12 @@ import { InvalidArgumentError, LimitExceededError, ReplicaReusedError } from "..
 import { noBytes } from "./columns.ts";
 import type { Content } from "./content.ts";
 import { Pending } from "./exchange/pending.ts";
-import { type OwnOperations, Stage } from "./exchange/stage.ts";
+import { type PartOperations, Stage } from "./exchange/stage.ts";
 import { bodyOf, type Compression, type EncodeOptions, sealBody } from "./formats/body.ts";
 import { COMPRESSED, DOCUMENT, DOCUMENT_FORMAT, DocumentWriter, WITH_HISTORY } from "./formats/document.ts";
 import { DocumentReader } from "./formats/document-reader.ts";
 import { UpdateWriter } from "./formats/update.ts";
-import { SEQ_MAX } from "./log.ts";
+import { ROOT, SEQ_MAX } from "./log.ts";
 import type { SequenceLimits } from "./options.ts";
 import { AMBIGUOUS, findReplica, type MissingCause, Replicas } from "./replicas.ts";
 import { Sequence } from "./sequence.ts";
@@ -44,7 +44,6 @@ export class Engine {
   readonly content: Content;
   readonly self: number;
   readonly #elementsMax: number;
-  readonly #short: boolean;
   #stage: Stage | undefined;
   #applies = 0;
   readonly #pending: Pending;
@@ -58,7 +57,6 @@ export class Engine {
     this.content = content;
     this.self = sequence.replicas.intern(options.replica);
     this.#elementsMax = options.elementsMax;
-    this.#short = options.shortUpdates === true;
     this.#pending = new Pending(options.pendingBytesMax);
     this.#updates = new UpdateWriter(sequence, content);
     this.#taken = sequence.log.next(this.self);
@@ -126,11 +124,39 @@ export class Engine {
 
   /** The operations of some replicas, each from the given number on. */
   updateFrom(firsts: Version): Uint8Array {
+    return this.#updates.some(this.#numbered(firsts));
+  }
+
+  /** The same for a document's update, which has the header and numbers the ids. The result is a shared writer. */
+  sectionsFrom(firsts: Version, numberOf: (id: string) => number): Writer {
+    return this.#updates.sections(this.#numbered(firsts), numberOf);
+  }
+
+  /** Like `sectionsFrom`, for one replica and without the head of a section. Undefined if `from` is inside a character. */
+  operationsOf(id: string, from: number, numberOf: (id: string) => number): Writer | undefined {
+    return this.#updates.operations(this.sequence.replicas.find(id)!, from, numberOf);
+  }
+
+  /** The writer, if the sequence is a single insertion that is wholly visible. */
+  get onlyInserter(): string | undefined {
+    const { log, replicas, length } = this.sequence;
+    const isOneRun = length > 0 && length === log.total && log.size(log.run(log.lastWriter, 0)) === length;
+    return isOneRun ? replicas.id(log.lastWriter) : undefined;
+  }
+
+  /** The replica that has inserted the element to which a local operation refers. */
+  ownerOfTarget(seq: number): string | undefined {
+    const { log, replicas } = this.sequence;
+    const owner = log.refReplica(log.run(this.self, log.placeOf(this.self, seq)));
+    return owner === ROOT ? undefined : replicas.id(owner);
+  }
+
+  #numbered(firsts: Version): Map<number, number> {
     const { replicas } = this.sequence;
     const from = new Map<number, number>();
     // A stored document may list a writer that its text lacks. The receiver then rejects the update.
     for (const [id, seq] of firsts) from.set(replicas.find(id) ?? replicas.size, seq);
-    return this.#updates.some(from);
+    return from;
   }
 
   takeUpdate(): Uint8Array | undefined {
@@ -166,28 +192,16 @@ export class Engine {
 
   /** Encodes local operations from `from` on as an update. */
   ownSince(from: number): Uint8Array {
-    return this.#updates.one(this.self, from, this.#short);
-  }
-
-  /**
-   * Writes local operations from `from` on into a document's update, whose header is shared by all parts. The format is: four
-   * times the length of the operations plus the type of the content, the first sequence number, and the operations. Instead of
-   * the ids of other replicas, the numbers returned by `numberOf` are written.
-   */
-  writeOwn(writer: Writer, from: number, numberOf: (id: string) => number): void {
-    const operations = this.#updates.operations(this.self, from, numberOf);
-    writer.uint(4 * operations.length + (this.content.tag % 4));
-    writer.uint(from);
-    writer.append(operations);
+    return this.#updates.one(this.self, from);
   }
 
   /**
    * Validates and stages an update. A document does this for all of its parts before it applies any of them. Returns the first
    * missing operations, if any. In that case, or if this throws, nothing remains staged.
    */
-  stage(update: Uint8Array | OwnOperations): MissingCause | undefined {
+  stage(update: Uint8Array | PartOperations): MissingCause | undefined {
     try {
-      const missing = isBytes(update) ? this.#add(update) : this.staging.addOwn(update);
+      const missing = isBytes(update) ? this.#add(update) : this.staging.addPart(update);
       if (missing !== undefined) this.staging.clear();
       return missing;
     } catch (error) {

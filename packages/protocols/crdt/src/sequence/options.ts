@@ -1,4 +1,4 @@
-import { checkBoolean, checkCount, checkOptions } from "../arguments.ts";
+import { checkAlwaysOn, checkBoolean, checkCount, checkOptions } from "../arguments.ts";
 import { drawId } from "../drawn-ids.ts";
 import { InvalidArgumentError } from "../errors.ts";
 import { checkReplicaId } from "./replicas.ts";
@@ -17,11 +17,8 @@ export interface SequenceLimits {
    * bytes of memory beyond its size. Default 4,194,304.
    */
   readonly pendingBytesMax: number;
-  /**
-   * Shorten the ids of writers in `takeUpdate` to six bytes if all recipients know them. If a writer's id is a UUID, each
-   * keystroke becomes 31 bytes shorter. Default false.
-   */
-  readonly shortUpdates?: boolean;
+  /** @deprecated Updates are always short. */
+  readonly shortUpdates?: true;
 }
 
 /** The options that all texts and lists have. */
@@ -70,7 +67,7 @@ export function limitsOf<Options extends Partial<SequenceLimits>>(
     if (limits[name] === undefined) Object.assign(limits, { [name]: DEFAULT_LIMITS[name] });
     checkCount(name, limits[name]);
   }
-  checkBoolean("shortUpdates", limits.shortUpdates);
+  checkAlwaysOn("shortUpdates", limits.shortUpdates);
   return limits;
 }
 

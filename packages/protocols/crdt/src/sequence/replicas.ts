@@ -26,8 +26,8 @@ export function checkReplicaId(id: string): void {
 const DIGEST_SIZE = 5;
 
 /** Writes a digest instead of an id. It begins with 0, which cannot be the length of an id. */
-export function writeDigest(writer: Writer, digest: number): void {
-  writer.byte(0);
+export function writeDigest(writer: Writer, digest: number, isMarked = true): void {
+  if (isMarked) writer.byte(0);
   for (let scale = 2 ** 32; scale >= 1; scale /= 256) writer.byte(Math.floor(digest / scale) % 256);
 }
 

@@ -2,7 +2,7 @@ import { refuseUnknown } from "../arguments.ts";
 import type { Document } from "../document/document.ts";
 import type { DocumentReplica } from "../document/document-replica.ts";
 import type { Schema } from "../document/schema/schema.ts";
-import { decodeDocumentVersion, encodeDocumentVersion, isLengthsNeeded } from "../document/version.ts";
+import { decodeDocumentVersion, encodeDocumentVersion } from "../document/version.ts";
 import type { Replicated } from "../sequence/replicated.ts";
 import { covers, decodeVersion, encodeVersion } from "../sequence/version.ts";
 
@@ -10,8 +10,8 @@ import { covers, decodeVersion, encodeVersion } from "../sequence/version.ts";
 export interface SyncSource {
   /** The local version. */
   version(): Uint8Array;
-  /** Local changes since the last call; undefined if there are none. `compact` is for peers that `readsCompact` accepts. */
-  take(options?: { readonly compact?: boolean }): Uint8Array | undefined;
+  /** Local changes since the last call; undefined if there are none. */
+  take(options?: { readonly compact?: true }): Uint8Array | undefined;
   /** The changes that a peer at a version lacks; undefined if there are none. Throws if any of these changes were discarded. */
   since(version: Uint8Array, summary?: Uint8Array): Uint8Array | undefined;
   /**
@@ -21,13 +21,10 @@ export interface SyncSource {
   summary?(): Uint8Array | undefined;
   /** Whether this replica has the option `history`; undefined if that is unknown. */
   keepsHistory?(): boolean | undefined;
-  /** False if the peer with this version needs the default format, because it has parts that it cannot decode. */
-  readsCompact?(version: Uint8Array): boolean;
-  /**
-   * Converts compact bytes, which were just taken or applied, to the default format, and leaves others as they are. With
-   * `lengths`, a peer can apply the result even if it cannot decode some parts.
-   */
-  portable?(bytes: Uint8Array, lengths?: boolean): Uint8Array;
+  /** @deprecated Every peer does. */
+  readsCompact?(version: Uint8Array): true;
+  /** @deprecated Returns the same bytes. */
+  portable?(bytes: Uint8Array): Uint8Array;
   /** Whether a peer at a version has changes that this replica lacks. Throws if the version is invalid. */
   lacks(version: Uint8Array): boolean;
   /** Applies a peer's update; returns the number of new operations. If the update is invalid, throws and changes nothing. */
@@ -58,8 +55,8 @@ export function documentSource<S extends Schema>(
     take: (options) => replica.takeUpdate(options),
     summary: () => replica.summary(),
     keepsHistory: () => replica.keepsHistory,
-    readsCompact: (bytes) => !isLengthsNeeded(decodeDocumentVersion(bytes)),
-    portable: (bytes, lengths) => replica.portable(bytes, lengths),
+    readsCompact: () => true,
+    portable: (bytes) => bytes,
     since(bytes, summary) {
       const [theirs, here] = [decodeDocumentVersion(bytes), document.version()];
       if (theirs.epoch > here.epoch) return undefined;

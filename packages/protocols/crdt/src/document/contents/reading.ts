@@ -1,6 +1,5 @@
-import { Reader } from "../../bytes/reader.ts";
 import type { Entry, ReadablePart } from "../entries/entry.ts";
-import { KeyLookup, UnknownPartError } from "../entries/key-lookup.ts";
+import { KeyLookup } from "../entries/key-lookup.ts";
 import {
   copied,
   isPacked,
@@ -30,7 +29,8 @@ export class Reading<Part extends ReadablePart> {
     const shape = shapeOf(root);
     this.lattices = latticePlugin.provided?.lattices(shape) ?? new NoLattices(shape);
     this.top = this.lattices.top;
-    if (lattices !== undefined) this.lattices.merge(this.lattices.read(new Reader(lattices)));
+    if (lattices !== undefined)
+      this.lattices.merge(latticePlugin.required.decodeState(lattices, this.lattices));
   }
 
   get root(): Schema {
@@ -58,16 +58,6 @@ export class Reading<Part extends ReadablePart> {
   /** The part at a key. Throws if the key is not a path, or if the schema has no part there. */
   at(key: string): Entry {
     return new KeyLookup(this.top).at(key);
-  }
-
-  /** Whether the schema has a part at a key. */
-  has(key: string): boolean {
-    try {
-      return this.at(key) !== undefined;
-    } catch (error) {
-      if (error instanceof UnknownPartError) return false;
-      throw error;
-    }
   }
 
   putSequence(entry: Entry, part: Part, key?: string): void {

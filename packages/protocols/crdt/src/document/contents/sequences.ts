@@ -13,7 +13,7 @@ import type { EngineReplica, Started } from "../../sequence/replicated.ts";
 import type { Undo } from "../../sequence/undo/undo.ts";
 import type { Version } from "../../sequence/version.ts";
 import type { Text, TextFactory } from "../../text/text.ts";
-import type { FirstInsertion, LoadedText } from "../../text/unopened-text.ts";
+import { type FirstInsertion, hasPairs, type LoadedText } from "../../text/unopened-text.ts";
 import type { Assignment, Write } from "../assign/assignment.ts";
 import type { Entry } from "../entries/entry.ts";
 import type { Epoch } from "../epoch.ts";
@@ -31,7 +31,7 @@ export interface Emptied {
   readonly nexts: readonly number[];
   decode(): AnySequence;
   encode(history: boolean): Uint8Array;
-  /** Writes it as a part of a compact document. */
+  /** Writes it as a part of a stored document. */
   write(writer: Writer): void;
 }
 
@@ -77,8 +77,6 @@ export class SequencePart {
   isFilling = false;
   /** Whether the current transaction has called `changes.begin`. */
   isCollecting = false;
-  /** The encoded kinds of an update that changes only this part. */
-  kinds: Uint8Array | undefined;
   /** Encodes `#first`, and turns it or `#loaded` into a full text. Set if the part began in one of these forms. */
   declare readonly texts: TextFactory | undefined;
   #first: FirstInsertion | undefined;
@@ -197,6 +195,30 @@ export class SequencePart {
     return this.#first;
   }
 
+  /** The content of a text that has exactly one insertion, in any form. */
+  firstInsertion(): FirstInsertion | undefined {
+    if (this.#first || this.schema.kind !== "text" || this.#emptied || this.writers !== 1) return this.#first;
+    if (this.#loaded) return this.texts!.readFirstInsertion(this.#loaded.bytes);
+    const writer = this.engine.onlyInserter;
+    return writer === undefined || hasPairs(this.text) ? undefined : { text: this.text, writer };
+  }
+
+  /** The next sequence number of each writer. */
+  version(): Version {
+    if (this.#emptied) return new Map(this.#emptied.ids.map((id, at) => [id, this.#emptied!.nexts[at]!]));
+    if (this.#first)
+      return new Map(this.#first.text === "" ? [] : [[this.#first.writer, this.#first.text.length]]);
+    return this.#loaded?.version ?? this.engine.version();
+  }
+
+  /** A part with the same content for another entry. This one must not be open, and must not be used any more. */
+  at(entry: Entry): SequencePart {
+    const form = { texts: this.texts, first: this.#first, loaded: this.#loaded, emptied: this.#emptied };
+    return entry === this.entry
+      ? this
+      : new SequencePart(entry, { ...form, sequence: this.#sequence } as Form);
+  }
+
   get text(): string {
     return (this.#first ?? this.#loaded)?.text ?? this.sequence.toString();
   }
@@ -301,10 +323,7 @@ export function kindOf({ kind }: SequenceSchema): SequenceKind {
 
 /** The options of a document that also apply to each of its texts and lists. */
 export function sequenceOptionsOf(options: SequenceOptions): SequenceOptions {
-  const theirs = Object.entries(options).filter(
-    // Short updates are written only for the document as a whole.
-    ([name]) => SEQUENCE_OPTIONS.includes(name) && name !== "shortUpdates",
-  );
+  const theirs = Object.entries(options).filter(([name]) => SEQUENCE_OPTIONS.includes(name));
   return Object.fromEntries(theirs) as unknown as SequenceOptions;
 }
 

@@ -250,6 +250,7 @@ export class Writing extends UndoSteps<Step> {
       part.isFilling = part.isCollecting = false;
     }
     for (const deltas of changes) this.history().addLatticeChanges(this.replica, 1, Change.of(deltas));
+    if (changes.length > 0) this.history().noteDots(this.replica, this.contents.top.context);
     // An undo without effect is still recorded, so that it can be redone.
     if (this.isTracked && !this.#isIgnored && (sequences.size + inverses.length > 0 || this.mode !== "edit"))
       this.addStep({ sequences, inverses }, this.#joinsLast ? joined : undefined);

@@ -157,6 +157,22 @@ export class Entry implements Causal<unknown> {
     for (const below of this.keys?.values() ?? []) below.reshape(shape.values!);
   }
 
+  get top(): Entry {
+    return this.above?.top ?? this;
+  }
+
+  get depth(): number {
+    return this.above === undefined ? 0 : this.above.depth + 1;
+  }
+
+  /** The entry with the same path below another root, whose shape has all fields on that path. */
+  within(top: Entry): Entry {
+    const { above, name } = this;
+    if (above === undefined) return top;
+    const there = above.within(top);
+    return name === 0 ? there.mark : this.isKey ? there.under(name) : there.field(there.shape.slotOf(name)!);
+  }
+
   get path(): Path {
     const path: (string | 0)[] = [];
     for (let at: Entry = this; at.above !== undefined; at = at.above) path.push(at.name);
@@ -186,7 +202,7 @@ export function isBefore(a: Entry, b: Entry): boolean {
   if (a.above === b.above) return a.end < b.end;
   let left = a;
   let right = b;
-  const deeper = depthOf(a) - depthOf(b);
+  const deeper = a.depth - b.depth;
   for (let steps = deeper; steps > 0; steps--) left = left.above!;
   for (let steps = deeper; steps < 0; steps++) right = right.above!;
   if (left === right) return deeper > 0;
@@ -198,8 +214,9 @@ export function isBefore(a: Entry, b: Entry): boolean {
   return left.name === right.name ? a.key < b.key : left.end < right.end;
 }
 
-function depthOf({ above }: Entry): number {
-  return above === undefined ? 0 : depthOf(above) + 1;
+/** Whether two entries have the same path. A record key that was removed and added again has several entries. */
+export function isSamePlace(a: Entry | undefined, b: Entry | undefined): boolean {
+  return a === b || (a !== undefined && a.name === b?.name && isSamePlace(a.above, b.above));
 }
 
 /** Visits all parts at and below an entry. */

@@ -6,15 +6,18 @@ import type { Entry } from "./entry.ts";
 const QUOTE = 0x22;
 const COMMA = 0x2c;
 const BACKSLASH = 0x5c;
-export const BRACKET = 0x5d;
+const BRACKET = 0x5d;
 
 /** Only programs with records need this class. */
 export const recordLookup: Feature<typeof OrderedLookup> = new Feature();
 
-/** An update contains a part that this document's schema lacks, usually because the writer has a newer schema. */
+/** Bytes of 1.x have a part that this document's schema lacks, and do not describe it. */
 export class UnknownPartError extends InvalidUpdateError {
-  constructor(where: string) {
-    super(`this document's schema lacks ${where}; it may be older than the sender's`);
+  constructor(where: string, options?: ErrorOptions) {
+    super(
+      `this document's schema lacks ${where}. Open the data once with a schema that has that field`,
+      options,
+    );
   }
 }
 

@@ -1,47 +1,44 @@
 import { HistoryForgottenError } from "../../errors.ts";
+import { decodeKeyedUpdate } from "../../legacy/keyed.ts";
+import { decodeShort, isShort } from "../../legacy/short-update.ts";
 import { REPLICAS_MAX } from "../../sequence/options.ts";
 import { findReplica, type MissingCause, nameOfDigest } from "../../sequence/replicas.ts";
-import type { Contents } from "../contents/contents.ts";
-import { DocumentState } from "../document-state.ts";
+import type { DocumentState } from "../document-state.ts";
 import { epochAfter } from "../epoch.ts";
 import { beginEpoch } from "../forgetting/new-epoch.ts";
-import { encodeDocument } from "../formats/document.ts";
-import { decodeLong } from "../formats/lengths.ts";
-import { withLocalKeys } from "../formats/local-keys.ts";
-import { decodeShort, isShort, startOf, type UnknownReplica } from "../formats/short-update.ts";
-import { adoptStored, isStored, readStored } from "../formats/stored-document.ts";
-import { COMPACT_FORMAT, type Section, type Update, withoutRuns } from "../formats/update.ts";
+import { FORMAT, isStored } from "../formats/head.ts";
+import { decodeUpdate, type Section, type UnknownReplica, type Update } from "../formats/update.ts";
 import { countOf } from "../history/history.ts";
 import { BASE } from "../version.ts";
-import { type Checked, check, commit, missingCause, missingChangesIn } from "./exchange.ts";
+import { type Checked, check, commit, missingCause } from "./exchange.ts";
 import { applyKeystroke } from "./keystroke.ts";
+import { missingChangesIn } from "./merge.ts";
 
 /**
  * Applies an update completely or not at all. Returns the number of new operations, or -1 if the update is buffered because
- * operations are missing. Throws UnknownPartError if the schema lacks a part, unless the document already skips unknown parts.
+ * operations are missing.
  */
 export function applyUpdate(state: DocumentState, bytes: Uint8Array): number {
-  const { contents, history, epoch, events } = state;
+  const { history, epoch, events } = state;
   const mayLoad = history.size + epoch.number === 0 && isStored(bytes);
   // Loading is far cheaper than replaying, but only a replay gives a history that begins with the empty document.
   if (mayLoad && !history.base) return replaceState(state, bytes);
-  let read: Update | UnknownReplica;
+  let update: Update | UnknownReplica;
   try {
-    read = isShort(bytes) ? decodeShort(bytes, state) : decoded(state, bytes);
+    update = decoded(state, bytes);
   } catch (error) {
     // A new replica can load a whole document, even if history has been discarded.
     if (error instanceof HistoryForgottenError && mayLoad) return replaceState(state, bytes);
     throw error;
   }
-  if ("digest" in read) {
+  if ("digest" in update) {
     // Do not buffer an update with an ambiguous digest. It will be requested again, with full ids.
-    return read.isAmbiguous
+    return update.isAmbiguous
       ? -1
-      : waitFor(state, bytes, { replica: nameOfDigest(read.digest), from: 0, to: 1 });
+      : waitFor(state, bytes, { replica: nameOfDigest(update.digest), from: 0, to: 1 });
   }
   // Merging would leave a gap in the history. Loading also takes the state at which the stored history begins.
-  if (read.lattices && history.base && mayLoad) return replaceState(state, bytes);
-  const update = contents.lattices.skipsUnknown ? withoutUnknown(read, contents) : read;
+  if (update.state && history.base && mayLoad) return replaceState(state, bytes);
   const typed = applyKeystroke(state, update);
   if (typed > 0) {
     events.raise("remote");
@@ -58,30 +55,6 @@ export function applyUpdate(state: DocumentState, bytes: Uint8Array): number {
   commit(state, checked, events);
   events.raise("remote");
   return checked.size;
-}
-
-/**
- * Buffers an update with unknown parts whose lengths are missing, until the same operations arrive with lengths. Returns 0 if
- * the update contains nothing new.
- */
-export function waitForLengths(state: DocumentState, bytes: Uint8Array): number {
-  if (isStored(bytes) && bytes[1] === COMPACT_FORMAT) {
-    state.awaitsLengths = true;
-    return -1;
-  }
-  const start = isShort(bytes) ? startOf(bytes, state.known) : undefined;
-  if (start && start.from < state.history.next(start.replica) && bytes[1] === COMPACT_FORMAT) return 0;
-  const replica =
-    start?.replica ??
-    replicaWithNews(
-      state,
-      isStored(bytes) ? readStored(bytes, state.options.compression) : decodeLong(bytes),
-    );
-  if (replica === undefined) return 0;
-  const from = state.history.next(replica);
-  waitFor(state, bytes, { replica, from, to: from + 1 });
-  state.awaitsLengths = true;
-  return -1;
 }
 
 /** Removes and returns the pending updates whose dependencies have arrived. */
@@ -117,35 +90,15 @@ function replaceState(state: DocumentState, bytes: Uint8Array): number {
   return state.history.size;
 }
 
-/** Decodes an update in any format except the short one. For a whole document, returns what is new in it. */
-function decoded(state: DocumentState, bytes: Uint8Array): Update {
-  const { options, contents } = state;
-  if (!isStored(bytes)) return withLocalKeys(decodeLong(bytes), contents.lattices);
-  const stored = readStored(
-    bytes[1] === COMPACT_FORMAT ? expanded(state, bytes) : bytes,
-    options.compression,
-  );
-  return missingChangesIn(adoptStored(stored, contents), state, options);
-}
-
-/** A compact document in the default format. */
-export function expanded({ contents, options }: DocumentState, bytes: Uint8Array): Uint8Array {
-  const copy = new DocumentState(contents.root, options, contents.lattices.skipsUnknown);
-  copy.contents.packsFrom = Infinity;
-  copy.load(bytes);
-  return encodeDocument(copy, {});
+/** For a whole document, returns what is new in it. */
+function decoded(state: DocumentState, bytes: Uint8Array): Update | UnknownReplica {
+  if (isStored(bytes)) return missingChangesIn(bytes, state);
+  if (bytes?.[1] === FORMAT) return decodeUpdate(bytes, state);
+  return isShort(bytes) ? decodeShort(bytes, state) : decodeKeyedUpdate(bytes, state.contents.lattices);
 }
 
 function replicasMaxOf({ options }: DocumentState): number {
   return Math.min(options.replicasMax ?? REPLICAS_MAX, REPLICAS_MAX);
-}
-
-/** The update without the texts and lists that the schema lacks. */
-function withoutUnknown(update: Update, contents: Contents): Update {
-  const isUnknown = (key: string): boolean => !contents.has(key);
-  const parts = new Map([...update.parts].filter(([key]) => !isUnknown(key)));
-  if (parts.size === update.parts.size) return update;
-  return { ...update, parts, sections: withoutRuns(update.sections, isUnknown) };
 }
 
 /** A replica with new operations in the update; undefined if the update contains no new operations. */
@@ -180,7 +133,7 @@ function missingDependency(state: DocumentState, update: Update): MissingCause |
 /** Validates an update. If the update begins a new epoch, it is validated against the state at the start of that epoch. */
 function validated(state: DocumentState, update: Update): Checked {
   const { number, base } = update.epoch;
-  const checked = (): Checked => check(state, update, replicasMaxOf(state));
+  const checked = (): Checked => check(state, update, replicasMaxOf(state), state.events);
   return number === state.epoch.number
     ? checked()
     : beginEpoch(state, base, checked, isLegacyEpoch(state, update));

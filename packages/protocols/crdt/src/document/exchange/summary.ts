@@ -7,16 +7,16 @@
  *
  * Layout: the number of operations, whether history is kept, the last dots in the order of the ids, the cells, checksum.
  */
-import { causalContext, TooLargeError } from "@coterie/clocks";
+import type { ReadonlyCausalContext } from "@coterie/clocks";
 import { crc32 } from "../../bytes/crc32.ts";
 import { Reader } from "../../bytes/reader.ts";
 import { Writer } from "../../bytes/writer.ts";
 import { getOrCreate } from "../../collections.ts";
 import { DotColumns } from "../../kernel/dot-columns.ts";
 import type { Version } from "../../sequence/version.ts";
-import type { Entry } from "../entries/entry.ts";
+import { type Entry, visit } from "../entries/entry.ts";
 import { type History, sizeOf } from "../history/history.ts";
-import { type AnyLattices, type LatticeState, stateOf } from "../lattices/lattices.ts";
+import { type AnyLattices, hasValue, type LatticeState } from "../lattices/lattices.ts";
 
 const ROWS = [0, 1, 2];
 const COLUMNS = 20;
@@ -90,58 +90,71 @@ export function summaryOf(lattices: AnyLattices, history: History): Uint8Array |
   return writer.sealed();
 }
 
-/**
- * The part of the state that the replica with this version and summary lacks. Undefined if the summary belongs to another
- * version, if there are too many removals, or if the replica keeps history and can get the deltas.
- */
-export function stateSince(
-  lattices: AnyLattices,
-  seen: Version,
-  summary: Uint8Array,
-  hasDeltas: boolean,
-): LatticeState | undefined {
-  const reader = Reader.sealed(summary);
-  if (reader.uint() !== sizeOf(seen) || (reader.uint() > 0 && hasDeltas)) return undefined;
+export interface Summary {
+  readonly keepsHistory: boolean;
+  /** The version that it belongs to. */
+  readonly seen: Version;
+  /** The last dots and the cells. Undefined if the summary belongs to another version, or tells only of the history. */
+  readonly sums: { readonly last: Version; readonly cells: Uint32Array } | undefined;
+}
+
+/** Throws CorruptBytesError. */
+export function readSummary(bytes: Uint8Array, seen: Version): Summary {
+  const reader = Reader.sealed(bytes);
+  const [size, keepsHistory] = [reader.uint(), reader.uint() > 0];
+  if (size !== sizeOf(seen)) return { keepsHistory, seen, sums: undefined };
   const last = new Map([...seen.keys()].sort().map((id) => [id, reader.uint()]));
-  const entries = lattices.entries();
-  const sums = new Sums(entries, last);
-  const theirs = sums.cells.map(() => reader.uint());
+  const cells = new Uint32Array(ROWS.length * COLUMNS).map(() => reader.uint());
   reader.finish();
-  const { context } = lattices.top;
-  if (context.cloud.size > 0) return undefined;
-  const [known, sent]: [Record<string, number[]>, Record<string, number[]>] = [
-    Object.create(null),
-    Object.create(null),
-  ];
-  const send = (id: string, from: number, to: number): void => {
-    sent[id] ??= [];
-    sent[id].push(from, to);
-  };
-  const stored = new DotColumns();
-  for (const { shape, store } of entries) stored.add(shape.dots!.dots(store));
-  for (const id of context.vector.ids) {
-    const mine = context.vector.get(id);
+  return { keepsHistory, seen, sums: { last, cells } };
+}
+
+/** A causal context has no room for more ranges of one writer. */
+const RANGES_MAX = 16_000;
+
+/**
+ * The part of the state that a replica lacks which has the dots up to `known`: the later dots, and all removals. A summary knows
+ * the last dots better, and leaves out most removals that the replica has.
+ */
+export function stateSince(lattices: AnyLattices, known: Version, summary?: Summary): LatticeState {
+  const { top } = lattices;
+  if (top.context.cloud.size > 0) return lattices.state();
+  const entries: Entry[] = [];
+  visit(top, (entry) => hasValue(entry) && entries.push(entry));
+  const { last = known, cells } = summary?.sums ?? {};
+  const sums = cells && new Sums(entries, last);
+  const differs = (id: string, from: number, to: number): boolean =>
+    sums?.differs(cells!, id, from, to) ?? true;
+  const isResent = (entry: Entry): boolean =>
+    changesInPlace(entry) &&
+    [...entry.shape.dots!.dots(entry.store)].some(({ id, counter }) => differs(id, counter, counter));
+  const [stored, resent] = [new DotColumns(), new DotColumns()];
+  for (const entry of entries) (isResent(entry) ? resent : stored).add(entry.shape.dots!.dots(entry.store));
+  const [events, shared] = [new Map<string, number[]>(), new Map<string, number>()];
+  for (const id of top.context.vector.ids) {
+    const mine = top.context.vector.get(id);
     const both = Math.min(mine, last.get(id) ?? 0);
-    if (both > 0) known[id] = [1, both];
-    if (both < mine) send(id, both + 1, mine);
-    const gaps = stored.gapsIn(id, known[id] ?? []);
-    for (let at = 0; at < gaps.length; at += 2)
-      if (sums.differs(theirs, id, gaps[at]!, gaps[at + 1]!)) send(id, gaps[at]!, gaps[at + 1]!);
+    const gaps = both > 0 ? stored.gapsIn(id, [1, both]) : [];
+    let ranges: number[] = [];
+    for (let at = 0; at < gaps.length; at += 2) {
+      const [from, to] = [gaps[at]!, gaps[at + 1]!];
+      if (differs(id, from, to) || resent.hasWithin(id, from, to)) ranges.push(from, to);
+    }
+    if (ranges.length > 2 * RANGES_MAX) ranges = [1, mine];
+    else {
+      shared.set(id, both);
+      if (both < mine) ranges.push(both + 1, mine);
+    }
+    if (ranges.length > 0) events.set(id, ranges);
   }
-  const shared = causalContext(known);
-  const stores = new Map<Entry, unknown>();
+  const context = { has: (id: string, counter: number) => counter <= (shared.get(id) ?? 0) };
+  const stores: [Entry, unknown][] = [];
   for (const entry of entries) {
     const dots = entry.shape.dots!;
-    const own = changesInPlace(entry) ? [...dots.dots(entry.store)] : [];
-    const isChanged = own.some(({ id, counter }) => sums.differs(theirs, id, counter, counter));
-    if (isChanged) for (const { id, counter } of own) send(id, counter, counter);
-    const store = isChanged ? entry.store : dots.unknownTo(entry.store, shared);
-    if (!dots.isBottom(store)) stores.set(entry, store);
+    const store = isResent(entry)
+      ? entry.store
+      : dots.unknownTo(entry.store, context as ReadonlyCausalContext);
+    if (!dots.isBottom(store)) stores.push([entry, store]);
   }
-  try {
-    return stateOf(causalContext(sent), [...stores.keys()], stores);
-  } catch (error) {
-    if (error instanceof TooLargeError) return undefined;
-    throw error;
-  }
+  return { events, stores };
 }

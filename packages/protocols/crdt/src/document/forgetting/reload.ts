@@ -25,11 +25,9 @@ export function reload(state: DocumentState, bytes: Uint8Array): number {
   state.writing.forgetSteps();
   state.members?.clear();
   contents.lattices.clear();
-  contents.lattices.skipsUnknown = false;
   contents.replaceSequences(new Map());
   const blank = new DocumentState(contents.root, options);
   state.history = blank.history;
   state.epoch = blank.epoch;
-  state.raw = undefined;
   return receiveUpdate(state, bytes) - history.size;
 }

@@ -1,6 +1,6 @@
 /** The texts and lists of deleted items. They are validated when a document is loaded, and stay encoded until they are needed. */
 
-import { openSealed, type Reader } from "../../bytes/reader.ts";
+import type { Reader } from "../../bytes/reader.ts";
 import { Writer } from "../../bytes/writer.ts";
 import { getOrCreate } from "../../collections.ts";
 import type { Content } from "../../sequence/content.ts";
@@ -33,14 +33,8 @@ export class DeletedParts {
     this.#options = limitsOf(options);
   }
 
-  /** Takes a part in its own format. */
-  sealed(entry: Entry, bytes: Uint8Array): SequencePart | undefined {
-    if (!lacksMark(entry) || entry.shape.sequence === undefined) return undefined;
-    return this.#part(entry, openSealed(bytes, DOCUMENT, DOCUMENT_FORMAT, "they are not a document"));
-  }
-
-  /** Takes the next part of a compact document. Advances the reader only if it returns the part. */
-  compact(entry: Entry, reader: Reader): SequencePart | undefined {
+  /** Takes the next part of a document. Advances the reader only if it returns the part. */
+  read(entry: Entry, reader: Reader): SequencePart | undefined {
     if (!lacksMark(entry)) return undefined;
     const fork = reader.fork();
     fork.ids = reader.ids;
@@ -80,7 +74,7 @@ export class DeletedParts {
       if (!isReplicaId(id) || (at > 0 && id <= ids[at - 1]!)) return undefined;
       ids[at] = id;
     }
-    const body = reader.ids === undefined ? reader : reader.section();
+    const body = reader.section();
     const start = body.fork();
     if (body.left > BYTES_MAX || !proof.checkOperations(body, count)) return undefined;
     const columnsSize = body.at - start.at;

@@ -1,30 +1,30 @@
 import type { Reader } from "../../bytes/reader.ts";
 import { getOrCreate } from "../../collections.ts";
-import { CorruptBytesError } from "../../errors.ts";
 import { isThere, plainValue } from "../contents/reading.ts";
 import type { SequencePart } from "../contents/sequences.ts";
 import { Entry } from "../entries/entry.ts";
 import { isObject, NOT_THERE } from "../entries/packed-keys.ts";
+import { checkStore } from "../lattices/lattices.ts";
 import type { Kinds } from "../schema/kinds.ts";
 import { isCustom } from "../schema/signature.ts";
-import type { PartsSink } from "./compact-parts.ts";
 import type { Packing, Pattern } from "./packing.ts";
+import type { PartsSink } from "./parts.ts";
 
 /** A record with fewer keys would save less memory than its Packing takes. */
-export const PACKED_KEYS_MIN = 32;
+const PACKED_KEYS_MIN = 32;
 /** Reading a larger key twice would take longer than packing saves. */
 const KEY_BYTES_MAX = 1 << 13;
 /** A packed key keeps both its bytes and its value. With more bytes for each part, its entries take less memory. */
 const PART_BYTES_MAX = 256;
 
 /**
- * Takes the parts of a compact document at the load. Each key of an outermost record is read into the same spare entries. If the
+ * Takes the parts of a document at the load. Each key of an outermost record is read into the same spare entries. If the
  * key stays packed, only its bytes and its plain value are kept. Otherwise, the spare entries become its own.
  */
 export class Packer implements PartsSink {
   /** All texts and lists, in the order of the file. Those of packed keys serve only to check the history. */
   readonly parts: SequencePart[] = [];
-  readonly #packing: Packing;
+  readonly packing: Packing;
   readonly #keysMin: number;
   readonly #patterns = new Map<Entry, Pattern>();
   #nonEmpty = 0;
@@ -35,15 +35,15 @@ export class Packer implements PartsSink {
   #uses: { count: number }[] = [];
   #stores: unknown[] | undefined;
 
-  constructor(packing: Packing, keysMin: number) {
-    this.#packing = packing;
-    this.#keysMin = keysMin;
+  constructor(packing: Packing) {
+    this.packing = packing;
+    this.#keysMin = packing.contents.packsFrom ?? PACKED_KEYS_MIN;
   }
 
   key(reader: Reader, record: Entry, name: string, kinds: Kinds, count: number): void {
-    const packing = this.#packing;
+    const packing = this.packing;
     const found = this.#uses.length;
-    if (this.#isInKey || this.#keysMin === Infinity) {
+    if (this.#isInKey) {
       packing.reader.readKey(reader, record.attach(name), kinds, this);
       // `encode` omits a key without content.
       this.#mayPack &&= this.#uses.length > found;
@@ -77,7 +77,7 @@ export class Packer implements PartsSink {
 
   lattice(entry: Entry, kinds: Kinds): void {
     const { store, shape, context } = entry;
-    if (!shape.dots!.isIn(store, context)) throw new CorruptBytesError("an entry is newer than its context");
+    checkStore(entry, store, context);
     if (!this.#isInKey) return;
     if (sharesObjects(entry)) {
       this.#stores ??= [];
@@ -87,7 +87,7 @@ export class Packer implements PartsSink {
   }
 
   sequence(part: SequencePart, kinds: Kinds): void {
-    const { contents, patterns, names } = this.#packing;
+    const { contents, patterns, names } = this.packing;
     const { entry } = part;
     // The parts of this key are not yet listed.
     contents.admitParts(this.#isInKey ? 1 + this.parts.length - contents.listed.size : 1, 0);
@@ -110,7 +110,7 @@ export class Packer implements PartsSink {
 
   #note(entry: Entry, kinds: Kinds, mayPack: boolean): void {
     this.#mayPack &&= mayPack;
-    const { uses } = this.#packing;
+    const { uses } = this.packing;
     this.#uses.push(uses.get(kinds) ?? uses.set(kinds, { entry: blank(entry), count: 0 }).get(kinds)!);
   }
 

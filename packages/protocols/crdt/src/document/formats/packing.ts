@@ -6,7 +6,7 @@ import { Entry, isBefore } from "../entries/entry.ts";
 import { isPacked, NOT_THERE, type PackedKey, PackedKeys, storedKeys } from "../entries/packed-keys.ts";
 import { changesOf } from "../events.ts";
 import type { Kinds } from "../schema/kinds.ts";
-import type { PartsReader, PartsSink } from "./compact-parts.ts";
+import type { PartsReader, PartsSink } from "./parts.ts";
 
 /** Where the bytes of a packed key seem to end. The load has checked its counts, against the whole rest of the file. */
 const FAR_END = 1 << 29;

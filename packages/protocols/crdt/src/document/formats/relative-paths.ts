@@ -1,147 +1,154 @@
+/**
+ * The path of each part in an update, relative to the previous part. Of ten fields of one item, only the first names the item.
+ *
+ * The first path begins with the root's signature. A step is one number: its kind in the lowest two bits, and the head of a name.
+ * The name of a field is followed by its signature. A field that was named before is only numbered.
+ */
 import { readName, writeName } from "../../bytes/names.ts";
 import type { Reader } from "../../bytes/reader.ts";
 import type { Writer } from "../../bytes/writer.ts";
 import { CorruptBytesError, InvalidUpdateError } from "../../errors.ts";
-import type { Entry } from "../entries/entry.ts";
-import { below, UnknownPartError } from "../entries/key-lookup.ts";
+import type { DotStore } from "../../kernel/dot-store.ts";
+import { type Entry, isSamePlace } from "../entries/entry.ts";
 import type { AnyLattices } from "../lattices/lattices.ts";
-import { addHidden, checkRoot, localName } from "../schema/hidden-fields.ts";
-import { addKinds, bareKinds } from "../schema/kinds.ts";
+import { checkRoot, fieldFor } from "../schema/hidden-fields.ts";
+import { dotsFor } from "../schema/stored-codecs.ts";
 
-/** The kinds of steps. A step is written as one number: the kind in the lowest bits, and the length of the following name. */
 const PART = 0;
 const ENTER = 1;
+/** With a name, it also enters that key of the record above. */
 const LEAVE = 2;
-/** Refers to the presence mark of the current record key. With a name length of 1, refers to the root of the document. */
-const HERE = 3;
-const TOP = 4 + HERE;
+/** Has no name, but one of the following numbers. */
+const KNOWN = 3;
+/** The presence mark of the current record key. */
+const MARK = 0;
+const ROOT = 1;
+/** This plus the number of a field, in the order in which they were named. */
+const FIELD = 2;
 const KINDS = 4;
+/** The step to any of these fields takes one byte. */
+const FIELDS_MAX = 30;
 
-/** Writes the path of each part relative to the previous part. Of ten fields of one entry, only the first names the entry. */
 export class PathWriter {
   readonly #writer: Writer;
   #at: Entry;
+  #fields: Entry[] | undefined;
 
-  readonly #isCompact: boolean;
-  #isFirst = true;
-
-  /** Compact paths have shorter UUIDs, begin with the root's signature, and have a signature after the name of each field. */
-  constructor(writer: Writer, top: Entry, isCompact: boolean) {
-    this.#isCompact = isCompact;
+  constructor(writer: Writer, top: Entry) {
     this.#writer = writer;
     this.#at = top;
   }
 
   write(part: Entry): void {
-    const { above, name } = part;
-    if (this.#isCompact && this.#isFirst) this.#writer.uint(this.#at.shape.signature);
-    this.#isFirst = false;
-    if (above === undefined) {
-      this.#writer.uint(TOP);
-      return;
-    }
-    // The usual steps need no keys.
-    if (above.above === this.#at) this.#step(above, ENTER);
-    else if (above === this.#at.above) this.#writer.uint(LEAVE);
-    else if (above !== this.#at) this.#go(above);
-    this.#at = above;
-    if (name === 0) this.#writer.uint(HERE);
+    const [writer, { above, name }] = [this.#writer, part];
+    if (this.#fields === undefined) writer.uint(this.#at.shape.signature);
+    this.#fields ??= [];
+    if (above !== undefined && above !== this.#at) this.#go(above);
+    if (above === undefined || name === 0) writer.uint(KINDS * (above ? MARK : ROOT) + KNOWN);
     else this.#step(part, PART);
   }
 
-  #step({ name, isKey, shape }: Entry, kind: number): void {
-    if (this.#isCompact) writeName(this.#writer, name as string, kind);
-    else this.#writer.kindOfText(name as string, kind);
-    if (this.#isCompact && !isKey) this.#writer.uint(shape.signature);
+  #step(entry: Entry, kind: number): void {
+    const [writer, fields, { name, shape }] = [this.#writer, this.#fields!, entry];
+    if (entry.isKey) {
+      writeName(writer, name as string, kind);
+      return;
+    }
+    let number = 0;
+    for (const field of fields) {
+      if (field.name === name && field.shape.signature === shape.signature) break;
+      number++;
+    }
+    if (number < fields.length) writer.uint(KINDS * (FIELD + number) + KNOWN);
+    else {
+      writeName(writer, name as string, kind);
+      writer.uint(shape.signature);
+      if (number < FIELDS_MAX) fields.push(entry);
+    }
   }
 
   /** Writes the steps from the previous part to `to`: first up to the common ancestor, then down. */
   #go(to: Entry): void {
     const down: Entry[] = [];
-    let common = to;
-    // Compare keys, because a record key that was removed and added again has several entries.
-    while (!isWithin(this.#at, common)) {
+    let [at, common, up] = [this.#at, to, 0];
+    for (let deeper = at.depth - common.depth; !isSamePlace(at, common); deeper -= Math.sign(deeper)) {
+      if (deeper >= 0) [at, up] = [at.above!, up + 1];
+      if (deeper > 0) continue;
       down.push(common);
       common = common.above!;
     }
-    for (let at = this.#at; at.stem !== common.stem; at = at.above!) this.#writer.uint(LEAVE);
-    for (let at = down.length - 1; at >= 0; at--) this.#step(down[at]!, ENTER);
+    const sibling = up > 0 && down.at(-1)?.isKey && down.at(-1)!.name !== "" ? down.pop() : undefined;
+    for (; up > (sibling ? 1 : 0); up--) this.#writer.uint(LEAVE);
+    if (sibling) this.#step(sibling, LEAVE);
+    while (down.length > 0) this.#step(down.pop()!, ENTER);
+    this.#at = to;
   }
 }
 
-function isWithin(entry: Entry, above: Entry): boolean {
-  return entry === above || entry.stem.startsWith(above.stem);
-}
-
-/** Finds parts by the paths written by PathWriter. */
+/** Finds parts by the paths that PathWriter has written. */
 export class PathReader {
   readonly #reader: Reader;
-  readonly #top: Entry;
-  #at: Entry;
-
   readonly #lattices: AnyLattices;
-  readonly isCompact: boolean;
-  #isFirst = true;
+  #at: Entry;
+  #fields: { readonly name: string; readonly signature: number }[] | undefined;
+  /** The writer's signature of the last field, which is also that of the values of a record there. */
+  #signature = 0;
 
-  constructor(reader: Reader, lattices: AnyLattices, isCompact: boolean) {
-    const { top } = lattices;
+  constructor(reader: Reader, lattices: AnyLattices) {
     this.#lattices = lattices;
-    this.isCompact = isCompact;
     this.#reader = reader;
-    this.#top = top;
-    this.#at = top;
+    this.#at = lattices.top;
   }
 
-  /** Throws CorruptBytesError for an invalid path, and InvalidUpdateError if the schema has no part there. */
+  /** Adds the hidden fields on the path. Throws CorruptBytesError for an invalid path, and InvalidUpdateError if it has no part. */
   read(): Entry {
     const reader = this.#reader;
-    if (this.isCompact && this.#isFirst) checkRoot(this.#lattices, reader.uint());
-    this.#isFirst = false;
+    if (this.#fields === undefined) {
+      this.#signature = reader.uint();
+      checkRoot(this.#lattices, this.#signature);
+      this.#fields = [];
+    }
     for (;;) {
       const step = reader.uint();
       const kind = step % KINDS;
-      if (kind === HERE) return this.#here(step);
+      const number = (step - kind) / KINDS;
+      if (kind === KNOWN && number < FIELD) return this.#special(number);
       if (kind === LEAVE) {
-        if (step !== LEAVE || this.#at.above === undefined)
-          throw new CorruptBytesError("a relative path leaves the document");
+        if (this.#at.above === undefined) throw new CorruptBytesError("a relative path leaves the document");
         this.#at = this.#at.above;
-        continue;
+        if (number === 0) continue;
       }
-      const name = this.isCompact ? this.#compactName(step) : reader.textOf((step - kind) / KINDS);
-      const next = below(this.#at, name);
-      if (next === undefined) throw new UnknownPartError(`${JSON.stringify(name)} in ${this.#at.key}`);
+      const next = kind === KNOWN ? this.#field(this.#fields[number - FIELD]) : this.#named(step);
       if (kind === PART && !next.shape.isPart)
         throw new InvalidUpdateError(`this document's schema has no part at ${next.key}`);
-      if (kind === PART) return next;
+      if (next.shape.isPart && (kind === PART || !next.isKey)) return next;
       this.#at = next;
     }
   }
 
-  /** Reads a name, and adds a hidden field if the schema lacks it. */
-  #compactName(step: number): string {
-    const at = this.#at;
-    const written = readName(this.#reader, step);
-    if (at.shape.values !== undefined || at.shape.isPart) return written;
-    const signature = this.#reader.uint();
-    const name = localName(at.shape, written, signature);
-    if (at.shape.slotOf(name) !== undefined) return name;
-    const kinds = bareKinds(this.#top.shape.signature);
-    addKinds(kinds, at).fields.set(name, bareKinds(signature));
-    addHidden(this.#lattices, kinds);
-    followShape(at);
-    return name;
+  /** What reads the writer's store of the last part. Throws CorruptBytesError if that is no lattice. */
+  dotsOf(part: Entry): DotStore<unknown> {
+    return dotsFor(part.shape, this.#signature);
   }
 
-  #here(step: number): Entry {
-    if (step === HERE && this.#at.isKey) return this.#at.mark;
-    if (step === TOP && this.#top.shape.isPart) return this.#top;
+  #named(step: number): Entry {
+    const name = readName(this.#reader, step);
+    if (this.#at.shape.values !== undefined) return this.#at.under(name);
+    const field = { name, signature: this.#reader.uint() };
+    if (this.#fields!.length < FIELDS_MAX) this.#fields!.push(field);
+    return this.#field(field);
+  }
+
+  #field(field: { readonly name: string; readonly signature: number } | undefined): Entry {
+    if (field === undefined) throw new CorruptBytesError("a path has an unknown field");
+    this.#signature = field.signature;
+    return fieldFor(this.#lattices, this.#at, field.name, field.signature);
+  }
+
+  #special(number: number): Entry {
+    const { top } = this.#lattices;
+    if (number === MARK && this.#at.isKey) return this.#at.mark;
+    if (number === ROOT && top.shape.isPart) return top;
     throw new CorruptBytesError("a relative path leads nowhere");
   }
-}
-
-/** Gives the current shapes to an entry whose record keys may not be stored yet. */
-function followShape(entry: Entry): void {
-  if (entry.above === undefined) return;
-  followShape(entry.above);
-  if (entry.isKey) entry.reshape(entry.above.shape.values!);
 }

@@ -1,7 +1,11 @@
+import type { ReadonlyCausalContext } from "@coterie/clocks";
 import { firstIndex, getOrCreate } from "../../collections.ts";
 import { Replicas } from "../../sequence/replicas.ts";
 import type { Version } from "../../sequence/version.ts";
 import type { Change } from "../lattices/change.ts";
+
+/** The least number of operations between two calls of `noteDots` that are remembered. */
+const DOTS_STEP = 64;
 
 /** Consecutive operations of one replica: edits of one text or list, where their numbers start at `seq`, or lattice changes. */
 export interface Run {
@@ -10,7 +14,7 @@ export interface Run {
   /** The key of the text or list; undefined for lattices. */
   readonly part: string | undefined;
   readonly seq: number;
-  /** The lattice change, until it is discarded. */
+  /** The lattice change, or a result that includes these changes, until it is discarded. */
   delta: Change | undefined;
 }
 
@@ -24,7 +28,7 @@ export interface Base {
 /**
  * All operations since history was last discarded, by replica. Texts and lists store their own operations, so the history only
  * records which part each operation belongs to. Lattice deltas are kept up to a limit. A replica that lacks a discarded delta
- * receives the whole lattice state instead, which has the same effect.
+ * receives a part of the state instead, which has the same effect.
  */
 export class History {
   readonly #bytesMax: number;
@@ -46,8 +50,12 @@ export class History {
   base: Base | undefined;
   /** The replica whose operations were added last. */
   lastWriter = "";
-  /** Called before deltas are discarded. */
-  beforeDiscard: (() => void) | undefined;
+  /** The change whose size was counted last. The runs of a result share it. */
+  #counted: Change | undefined;
+  /** For each replica, pairs of a number of operations and the last dot that these have created. */
+  readonly #dots = new Map<string, number[]>();
+  /** For the replicas that `firstOperationIn` was asked about: the number of operations examined, and the answers. */
+  #firsts: Map<string, { to: number; readonly parts: Map<string, number> }> | undefined;
 
   constructor(bytesMax: number, nexts: Version = new Map(), base?: Base) {
     this.base = base;
@@ -124,8 +132,10 @@ export class History {
     this.#advance(replica, size);
   }
 
-  /** Appends a replica's next lattice changes: one change with its delta, or several changes whose deltas were discarded. */
-  addLatticeChanges(replica: string, size: number, delta: Change | undefined): void {
+  /** Appends a replica's next lattice changes: one with its delta, or several with their result or without deltas. */
+  addLatticeChanges(replica: string, size: number, change: Change | undefined): void {
+    // A result does not show the versions before it.
+    const delta = this.base && change?.isResult ? undefined : change;
     this.#countNewest();
     const last = this.runs.get(replica)?.at(-1);
     const run = { from: this.next(replica), size, part: undefined, seq: 0, delta };
@@ -136,6 +146,37 @@ export class History {
     if (delta === undefined) return;
     this.#newest = run;
     this.#newestWriter = replica;
+  }
+
+  /** Tells the context after a transaction or an update, so that `lastDotAt` has some answers. */
+  noteDots(replica: string, context: ReadonlyCausalContext): void {
+    const [pairs, next] = [this.#dots.get(replica), this.next(replica)];
+    if (next - (pairs?.at(-2) ?? 0) < DOTS_STEP) return;
+    if (pairs?.push(next, context.last(replica)) === undefined)
+      this.#dots.set(replica, [next, context.last(replica)]);
+  }
+
+  /** A dot of a replica that its first `count` operations have created, as late as is known; 0 if none is. */
+  lastDotAt(replica: string, count: number): number {
+    const pairs = this.#dots.get(replica) ?? [];
+    return pairs[2 * firstIndex(0, pairs.length / 2, (at) => pairs[2 * at]! > count) - 1] ?? 0;
+  }
+
+  /** The key of the text or list that an operation has edited. */
+  partAt(replica: string, number: number): string | undefined {
+    return this.since(replica, number, number + 1)[0]?.part;
+  }
+
+  /** The number of a replica's first operation in a text or list. Examines each run only once. */
+  firstOperationIn(replica: string, part: string): number | undefined {
+    this.#firsts ??= new Map();
+    const index = getOrCreate(this.#firsts, replica, () => ({ to: 0, parts: new Map<string, number>() }));
+    if (!index.parts.has(part)) {
+      for (const run of this.since(replica, index.to))
+        if (run.part !== undefined && run.seq === 0) index.parts.set(run.part, run.from);
+      index.to = this.next(replica);
+    }
+    return index.parts.get(part);
   }
 
   #advance(replica: string, size: number): void {
@@ -188,7 +229,6 @@ export class History {
 
   /** Discards all deltas, and lets the history begin at the current version, at which the lattices have the given state. */
   restart(lattices: Uint8Array | undefined): void {
-    this.beforeDiscard?.();
     this.base &&= { seen: this.version(), lattices };
     [this.#young, this.#old, this.#youngBytes, this.#newest] = [undefined, undefined, 0, undefined];
     for (const [replica, runs] of this.runs) {
@@ -212,9 +252,9 @@ export class History {
     this.#newest = undefined;
     this.#young ??= new Map();
     getOrCreate(this.#young, this.#newestWriter, () => []).push(run);
-    this.#youngBytes += run.delta!.sizeWithin(this.#bytesMax);
+    if (run.delta !== this.#counted) this.#youngBytes += run.delta!.sizeWithin(this.#bytesMax);
+    this.#counted = run.delta!.isResult ? run.delta : undefined;
     if (2 * this.#youngBytes <= this.#bytesMax) return;
-    this.beforeDiscard?.();
     for (const [replica, runs] of this.#old ?? []) {
       for (const old of runs) old.delta = undefined;
       this.runs.set(replica, joined(this.runs.get(replica)!));

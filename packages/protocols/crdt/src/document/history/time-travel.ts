@@ -7,7 +7,8 @@ import { idsOf, Reading } from "../contents/reading.ts";
 import type { PartChange, SequencePart } from "../contents/sequences.ts";
 import type { ReadablePart } from "../entries/entry.ts";
 import type { Replica } from "../exchange/exchange.ts";
-import { latticePlugin } from "../lattices/lattice-plugin.ts";
+import type { Change } from "../lattices/change.ts";
+import { encodedLattices, latticePlugin } from "../lattices/lattice-plugin.ts";
 import type { AnyLattices } from "../lattices/lattices.ts";
 import type { AnyChange } from "../schema/schema.ts";
 import { BASE, type DocumentVersion } from "../version.ts";
@@ -52,13 +53,14 @@ export function readingAt(replica: Replica, version: DocumentVersion): Reading<P
   const base = baseFor(replica, version);
   checkKnown(version.seen, (id) => history.next(id));
   const reading = new Reading<PastPart>(contents.root, base.lattices);
-  const { lattices } = reading;
+  const changes: Change[] = [];
   for (const [id, seen] of version.seen)
     for (const run of history.since(id, base.seen.get(id) ?? 0)) {
       if (run.from >= seen) break;
       if (isDiscarded(run)) throw new HistoryNotKeptError("The history since then exceeded historyBytesMax.");
-      if (run.delta !== undefined) lattices.apply(run.delta.readIn(lattices));
+      if (run.delta !== undefined) changes.push(run.delta.within(reading.top));
     }
+  reading.lattices.apply(changes);
   const counts = history.countsAt(version.seen);
   for (const [key, part] of contents.sequences) {
     const kept = part.next(BASE);
@@ -101,10 +103,10 @@ export function baseAt(replica: Replica, version: DocumentVersion, discardsMoves
   } catch (error) {
     if (!(error instanceof HistoryNotKeptError)) throw error;
     seen = history.version();
-    ({ lattices } = new Reading(contents.root, contents.lattices.encoded()));
+    ({ lattices } = new Reading(contents.root, encodedLattices(contents.lattices)));
   }
   if (discardsMoves) lattices.forget(sizeOf(version.seen));
-  return { seen, lattices: lattices.encoded() };
+  return { seen, lattices: encodedLattices(lattices) };
 }
 
 function baseFor({ history, epoch }: Replica, { epoch: number, mark, seen }: DocumentVersion): Base {

@@ -9,6 +9,7 @@ import type { Causal } from "../../kernel/dot-store.ts";
 import { type AnyMap, isLarge } from "../../kernel/large-map.ts";
 import { keepNames } from "../../kernel/names.ts";
 import type { Entry } from "../entries/entry.ts";
+import { Sweep, withSweeps } from "./sweep.ts";
 
 /** The deltas of one change, with their entries. */
 export type Deltas = readonly (readonly [Entry, Causal<unknown>])[];
@@ -56,7 +57,7 @@ export function changesOf(batches: readonly Deltas[]): Deltas[] {
       keepNames(entry.shape.leaf!.type, delta, named, entry);
     }
   const whole = batches.length === 1 ? batches[0] : joined(batches);
-  return whole === undefined ? batches.flatMap(sliced) : sliced(whole);
+  return whole === undefined ? batches.flatMap(sliced) : sliced(withSweeps(whole));
 }
 
 function joined(batches: readonly Deltas[]): Deltas | undefined {
@@ -78,7 +79,7 @@ function sliced(deltas: Deltas): Deltas[] {
   const rest: Deltas[] = [];
   const first = deltas.map((pair): Deltas[number] => {
     const entry = pair[0];
-    const slices = slicesOf(entry.shape.dots!, pair[1]);
+    const slices = pair[1] instanceof Sweep ? [pair[1]] : slicesOf(entry.shape.dots!, pair[1]);
     if (slices.length === 1) return pair;
     for (const slice of slices.slice(1)) rest.push([[entry, slice]]);
     return [entry, slices[0]!];

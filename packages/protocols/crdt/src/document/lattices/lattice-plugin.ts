@@ -1,24 +1,42 @@
-import type { Reader } from "../../bytes/reader.ts";
-import type { Writer } from "../../bytes/writer.ts";
+import type { KeyedLattices, readShortChange } from "../../legacy/keyed-lattices.ts";
+import type { Contents } from "../contents/contents.ts";
 import type { Entry } from "../entries/entry.ts";
-import type { stateSince, summaryOf } from "../exchange/summary.ts";
+import type { readSummary, stateSince, summaryOf } from "../exchange/summary.ts";
 import { Feature } from "../feature.ts";
-import type { PathReader, PathWriter } from "../formats/relative-paths.ts";
+import type { bytesOf, readChange, writeChange } from "../formats/change.ts";
+import type { DeletedParts } from "../formats/deleted-parts.ts";
+import type { Packer } from "../formats/packer.ts";
+import type { PartsReader } from "../formats/parts.ts";
+import type { checkHistory, readPastChanges, writePastChanges } from "../formats/past-changes.ts";
+import type { decodeState, encodeState, readState, writeState } from "../formats/state.ts";
+import { lacksType } from "../schema/hidden-fields.ts";
 import type { AnyChange } from "../schema/schema.ts";
 import type { Shape } from "../schema/shape.ts";
-import type { Change } from "./change.ts";
 import type { AnyLattices } from "./lattices.ts";
+import type { resultOf } from "./result.ts";
 
 /** The code that documents need for flags, counters, registers, sets, trees, and the presence marks of record keys. */
 export interface LatticePlugin {
   /** Creates the lattices of an empty document. */
   lattices(shape: Shape): AnyLattices;
-  /** Encode and decode a change in a short update. */
-  writeChange(writer: Writer, places: PathWriter, change: Change, lattices: AnyLattices): void;
-  readChange(reader: Reader, places: PathReader, count: number): Change;
-  withLengths(update: Uint8Array, lattices: AnyLattices): Uint8Array;
+  readonly writeChange: typeof writeChange;
+  readonly readChange: typeof readChange;
+  readonly bytesOf: typeof bytesOf;
+  readonly writeState: typeof writeState;
+  readonly readState: typeof readState;
+  readonly encodeState: typeof encodeState;
+  readonly decodeState: typeof decodeState;
+  readonly writePastChanges: typeof writePastChanges;
+  readonly readPastChanges: typeof readPastChanges;
+  readonly checkHistory: typeof checkHistory;
+  readonly resultOf: typeof resultOf;
   readonly summaryOf: typeof summaryOf;
+  readonly readSummary: typeof readSummary;
   readonly stateSince: typeof stateSince;
+  readonly DeletedParts: typeof DeletedParts;
+  readonly KeyedLattices: typeof KeyedLattices;
+  readonly readShortChange: typeof readShortChange;
+  packer(contents: Contents, reader: PartsReader): Packer;
   /** The value of a record, or of a list of nested values. */
   recordValue(entry: Entry): unknown;
   /** Removes record keys without any content, after all texts and lists were taken out of a document. */
@@ -31,3 +49,15 @@ export interface LatticePlugin {
 }
 
 export const latticePlugin: Feature<LatticePlugin> = new Feature();
+
+/** The plugin, for bytes that have lattices. Throws InvalidUpdateError if the program has none. */
+export function receivedLattices(): LatticePlugin {
+  if (latticePlugin.provided === undefined) throw lacksType(undefined);
+  return latticePlugin.provided;
+}
+
+/** The state of the lattices by itself; undefined if nothing was ever written to them. */
+export function encodedLattices(lattices: AnyLattices): Uint8Array | undefined {
+  const { top } = lattices;
+  return top.context.isEmpty ? undefined : latticePlugin.required.encodeState(top, lattices.state());
+}

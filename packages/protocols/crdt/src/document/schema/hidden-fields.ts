@@ -1,22 +1,17 @@
 /** A document adds the fields that it receives, and that its schema lacks, to its own shape. Readers do not see them. */
-import { areEqual } from "../../collections.ts";
-import { InvalidUpdateError } from "../../errors.ts";
-import { markShape } from "../entries/entry.ts";
-import { namesOf } from "../entries/key-lookup.ts";
+import { CorruptBytesError, InvalidUpdateError } from "../../errors.ts";
+import { type Entry, markShape } from "../entries/entry.ts";
 import type { AnyLattices } from "../lattices/lattices.ts";
-import { DEPTH_MAX, decodeKinds, type Kinds } from "./kinds.ts";
+import { addKinds, bareKinds, DEPTH_MAX, type Kinds } from "./kinds.ts";
 import type { Schema } from "./schema.ts";
 import { type Shape, shapeOf } from "./shape.ts";
-import { isMap, isSameKind, partWith } from "./signature.ts";
+import { isMap, isSameKind, partWith, typeOf } from "./signature.ts";
 import { RECORD } from "./signature-bits.ts";
 
 /** Maximum number of hidden fields in one map. */
 const HIDDEN_MAX = 1_024;
 /** If a field of another kind has the name already, this and the signature are appended to the name. */
 const OTHER = "\0kind ";
-
-/** Turns a writer's key into the local one. */
-export type Rename = (key: string) => string;
 
 /** The name under which a map stores, or would store, a writer's field. */
 export function localName(shape: Shape, written: string, signature: number): string {
@@ -38,47 +33,33 @@ export function checkRoot({ top }: AnyLattices, signature: number): void {
     throw new InvalidUpdateError("the root of this document's schema has another kind than the writer's");
 }
 
-/** Adds all missing fields that this program can decode. A document that has skipped parts would have gaps in them. */
+/** Adds all missing fields. Throws InvalidUpdateError if this program lacks the type of one. */
 export function addHidden(lattices: AnyLattices, kinds: Kinds): void {
   checkRoot(lattices, kinds.signature);
-  if (!lattices.skipsUnknown) lattices.top.reshape(widened(lattices.top.shape, kinds, 0));
+  lattices.top.reshape(widened(lattices.top.shape, kinds, 0));
 }
 
-/** Consecutive updates usually have the same kinds. */
-const lastFitting = new WeakMap<Shape, Uint8Array>();
-
-/** Prepares a document for bytes with the given kinds. Returns a function if their keys differ from the local ones. */
-export function adoptKinds(lattices: AnyLattices, bytes: Uint8Array | undefined): Rename | undefined {
-  const { top } = lattices;
-  const last = lastFitting.get(top.shape);
-  if (bytes === undefined || (last !== undefined && areEqual(last, bytes))) return undefined;
-  const kinds = decodeKinds(bytes);
-  addHidden(lattices, kinds);
-  if (!fits(top.shape, kinds)) return (key) => JSON.stringify(localPath(top.shape, kinds, namesOf(key)));
-  lastFitting.set(top.shape, new Uint8Array(bytes));
-  return undefined;
+/** The entry of a writer's field in a map. Adds it as a hidden field if the schema lacks it. */
+export function fieldFor(lattices: AnyLattices, map: Entry, written: string, signature: number): Entry {
+  if (map.shape.isPart || map.shape.values) throw new CorruptBytesError("a path has a field outside a map");
+  const own = map.shape.slotOf(written);
+  if (own !== undefined && map.shape.fields[own]!.signature === signature) return map.field(own);
+  followShape(map);
+  const name = localName(map.shape, written, signature);
+  if (map.shape.slotOf(name) === undefined) {
+    const kinds = bareKinds(lattices.top.shape.signature);
+    addKinds(kinds, map).fields.set(name, bareKinds(signature));
+    addHidden(lattices, kinds);
+    followShape(map);
+  }
+  return map.field(map.shape.slotOf(name)!);
 }
 
-function fits(shape: Shape, kinds: Kinds): boolean {
-  if (shape.values !== undefined) return fits(shape.values, kinds);
-  return [...kinds.fields].every(([name, inner]) => {
-    const field = shape.fieldAt(name);
-    return field && localName(shape, name, inner.signature) === name && fits(field, inner);
-  });
-}
-
-function localPath(
-  shape: Shape | undefined,
-  kinds: Kinds,
-  path: readonly (string | 0)[],
-): readonly (string | 0)[] {
-  const [name = 0, ...rest] = path;
-  if (shape === undefined || name === 0) return path;
-  if (shape.values !== undefined) return [name, ...localPath(shape.values, kinds, rest)];
-  const inner = kinds.fields.get(name);
-  if (inner === undefined) return path;
-  const local = localName(shape, name, inner.signature);
-  return [local, ...localPath(shape.fieldAt(local), inner, rest)];
+/** Gives the current shapes to an entry whose record keys may not be stored yet. */
+function followShape(entry: Entry): void {
+  if (entry.above === undefined) return;
+  followShape(entry.above);
+  if (entry.isKey) entry.reshape(entry.above.shape.values!);
 }
 
 /** Shapes are shared between documents, so this returns a new one if anything is added. */
@@ -91,12 +72,23 @@ function widened(narrow: Shape, kinds: Kinds, depth: number): Shape {
   for (const [written, inner] of kinds.fields) {
     const name = localName(shape, written, inner.signature);
     const known = shape.fieldAt(name);
-    const hasRoom = shape.fields.length - shape.names.length < HIDDEN_MAX;
-    const schema = known?.schema ?? (hasRoom ? schemaWith(inner.signature, depth) : undefined);
-    const field = schema && widened(shapeOf(schema), inner, depth + 1);
-    if (field !== known) shape = shape.withField(name, field!.schema);
+    if (!known && shape.fields.length - shape.names.length >= HIDDEN_MAX)
+      throw new InvalidUpdateError(`a map would have more than ${HIDDEN_MAX} fields that its schema lacks`);
+    const schema = known?.schema ?? schemaWith(inner.signature, depth);
+    if (schema === undefined)
+      throw lacksType(inner.signature >= RECORD ? undefined : typeOf(inner.signature));
+    const field = widened(shapeOf(schema), inner, depth + 1);
+    if (field !== known) shape = shape.withField(name, field.schema);
   }
   return shape;
+}
+
+/** The error for bytes with a part that this program cannot keep. */
+export function lacksType(type: string | undefined): InvalidUpdateError {
+  return new InvalidUpdateError(
+    `it has a part of ${type ? `the type ${type}` : "a type"} that this program does not include. Add the field to the schema, ` +
+      "or take the schema from `schema` of @coterie/crdt, which includes all types",
+  );
 }
 
 function schemaWith(signature: number, depth: number): Schema | undefined {

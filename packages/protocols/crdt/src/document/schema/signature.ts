@@ -49,6 +49,23 @@ export function includeCodecs(): void {
   codecs = [json, text, bytes, integer, number, boolean, anyKey];
 }
 
+export function isBuiltIn(codec: Codec<unknown>): boolean {
+  return codecs.includes(codec);
+}
+
+/** Undefined for a custom codec. */
+export function builtInCodec(signature: number): Codec<unknown> | undefined {
+  return codecs[codecOf(signature)];
+}
+
+/** Stands in for the custom codec of a hidden field. A value is its bytes, each as a character. */
+export const unknownCodec: Codec<unknown> = {
+  write(writer, value) {
+    for (const letter of value as string) writer.byte(letter.charCodeAt(0));
+  },
+  read: (reader) => Array.from(reader.raw(reader.left), (byte) => String.fromCharCode(byte)).join(""),
+};
+
 /** The signature of a map or part, without records around it. The sets' codec for JSON counts as `json`. */
 export function signatureOf(type: string, codec?: Codec<unknown>): number {
   return (
@@ -58,7 +75,7 @@ export function signatureOf(type: string, codec?: Codec<unknown>): number {
 }
 
 export const codecOf = (signature: number): number => signature % TYPE;
-const typeOf = (signature: number): string => TYPES[(signature % INFERRED) >> CODEC_BITS]!;
+export const typeOf = (signature: number): string => TYPES[(signature % INFERRED) >> CODEC_BITS]!;
 
 /** Whether it is a map, inside any number of records. A map has type 0 and no codec. */
 export function isMap(signature: number): boolean {
@@ -69,16 +86,15 @@ export function isCustom(signature: number): boolean {
   return codecOf(signature) === CUSTOM;
 }
 
-/** The schema of a part; undefined if the program lacks its type or codec. */
+/** The schema of a part; undefined if the program lacks its type. */
 export function partWith(signature: number): Schema | undefined {
   const codec = codecOf(signature);
   // An inferred register of integers may be a counter. Only a counter reads the bytes of both.
   const mayCount = signature & INFERRED && codec === INTEGER && typeOf(signature) === "mvRegister";
   if (mayCount && makers.has("counter")) return makers.get("counter")!();
   // For JSON, the maker chooses its default codec, because sets have their own.
-  return codec < KEY
-    ? makers.get(typeOf(signature))?.((codec === JSON_CODEC ? undefined : codecs[codec]) as never)
-    : undefined;
+  const chosen = codec === JSON_CODEC ? undefined : codec === CUSTOM ? unknownCodec : codecs[codec];
+  return codec === KEY ? undefined : makers.get(typeOf(signature))?.(chosen as never);
 }
 
 /** The types that are stored like another type, possibly with a fixed codec. */

@@ -259,7 +259,7 @@ class Plan {
   }
 
   /**
-   * For each removed key that other replicas have deleted too, these replicas. The search decodes their changes, so it covers only
+   * For each removed key that other replicas have deleted too, these replicas. The search reads their changes, so it covers only
    * the writers whose elements may be revived, unless `#holdRestored` or the place of an item in a `listOf` asks for any deleter.
    */
   #otherDeleters(writing: Writing, step: Step, { removed, seen }: KeyChanges, turn: Turn): Deleters {

@@ -1,4 +1,4 @@
-import { Reader } from "../../bytes/reader.ts";
+import type { Reader } from "../../bytes/reader.ts";
 import {
   CorruptBytesError,
   InvalidUpdateError,
@@ -20,14 +20,14 @@ const WHOLE =
   "they are a whole text or list from encode(), not an update; open them with decodeText, decodeRichText, " +
   "decodeList or decodeMovableList, or apply updateSince(version()) instead";
 
-/** One replica's operations in a document's update, written by `engine.writeOwn`. */
-export interface OwnOperations {
-  /** The writer's id, followed by the ids that operations refer to by number. */
+/** The operations of a text or list in a document's update. */
+export interface PartOperations {
+  /** The ids that operations refer to by number. */
   readonly ids: readonly string[];
-  /** The lowest bits of the content's tag. */
-  readonly kind: number;
-  readonly seq: number;
-  readonly bytes: Uint8Array | Reader;
+  /** The operations are this writer's, from `seq` on. Without `seq`, they are sections. */
+  readonly writer: string;
+  readonly seq: number | undefined;
+  readonly bytes: Reader;
 }
 
 /**
@@ -67,6 +67,7 @@ export class Stage {
   #beginning: Uint8Array = new Uint8Array(64);
   #beginningSize = 0;
   readonly #table: number[] = [];
+  #ids: readonly string[] = [];
   /** The name of a replica in the table if its digest is unknown or ambiguous. */
   #unknownReplica: string | undefined;
 
@@ -90,13 +91,22 @@ export class Stage {
     return this.#added(missing);
   }
 
-  /** Stages one replica's operations from a document's update, in the same way as `add`. */
-  addOwn({ ids, kind, seq, bytes }: OwnOperations): MissingCause | undefined {
-    if (kind !== this.#content.tag % 4) throw new InvalidUpdateError("it is for another type of sequence");
+  /** Stages operations from a document's update, in the same way as `add`. */
+  addPart({ ids, writer, seq, bytes }: PartOperations): MissingCause | undefined {
     this.#staged.mark();
-    const table = ids.map((id) => this.#intern(id));
-    const reader = bytes instanceof Reader ? bytes : new Reader(bytes);
-    return this.#added(this.#operations(reader, table, table[0]!, seq));
+    const [reader, table] = [bytes.fork(), []];
+    this.#ids = ids;
+    let missing = seq === undefined ? undefined : this.#operations(reader, table, this.#intern(writer), seq);
+    while (reader.left > 0 && missing === undefined) missing = this.#section(reader, table);
+    return this.#added(missing);
+  }
+
+  /** The replica with a number in the table. Of a document's ids, a part learns only those that it uses. */
+  #replicaAt(table: readonly number[], number: number): number {
+    const id = table === this.#table ? undefined : this.#ids[number];
+    if (table[number] === undefined && id !== undefined) (table as number[])[number] = this.#intern(id);
+    if (table[number] === undefined) throw new InvalidUpdateError("it refers to a replica outside its table");
+    return table[number];
   }
 
   #added(missing: MissingCause | undefined): MissingCause | undefined {
@@ -291,8 +301,7 @@ export class Stage {
   }
 
   #section(reader: Reader, table: readonly number[]): MissingCause | undefined {
-    const replica = table[reader.uint()];
-    if (replica === undefined) throw new InvalidUpdateError("it refers to a replica outside its table");
+    const replica = this.#replicaAt(table, reader.uint());
     const seq = reader.uint();
     return this.#operations(reader, table, replica, seq, reader.count(1));
   }
@@ -346,8 +355,7 @@ export class Stage {
   #readReference(reader: Reader, table: readonly number[]): void {
     const operation = this.#operation;
     const number = reader.uint();
-    const replica = number === 0 ? ROOT : table[number - 1];
-    if (replica === undefined) throw new InvalidUpdateError("it refers to a replica outside its table");
+    const replica = number === 0 ? ROOT : this.#replicaAt(table, number - 1);
     operation.refReplica = replica;
     if (replica === ROOT) operation.refSeq = 0;
     else operation.refSeq = replica === operation.replica ? operation.seq - reader.uint() : reader.uint();

@@ -47,21 +47,22 @@ export class UpdateWriter {
     this.#content = content;
   }
 
-  /** One replica's operations from `from` on; `short` uses SHORT_FORMAT. */
-  one(replica: number, from: number, short = false): Uint8Array {
+  /** One replica's operations from `from` on, in SHORT_FORMAT. */
+  one(replica: number, from: number): Uint8Array {
     this.#begin();
     const first = this.#whole(replica, from);
     this.#runsFrom(replica, first);
     this.#section(replica, first);
     // Readers that can apply the update know all ids in it, except the writer's id if this is the writer's first update.
-    return short ? this.#end((index) => index !== replica || first > 0) : this.#end();
+    return this.#end((index) => index !== replica || first > 0);
   }
 
   /**
-   * One replica's operations without a header. The result is a shared writer, so copy its content immediately. Instead of the
-   * ids of other replicas, the numbers returned by `numberOf` are written.
+   * One replica's operations without a header; undefined if `from` is inside a character. The result is a shared writer, so copy
+   * its content immediately. Instead of the ids of replicas, the numbers returned by `numberOf` are written.
    */
-  operations(replica: number, from: number, numberOf: (id: string) => number): Writer {
+  operations(replica: number, from: number, numberOf: (id: string) => number): Writer | undefined {
+    if (this.#whole(replica, from) !== from) return undefined;
     this.#numberOf = numberOf;
     this.#runsFrom(replica, from);
     this.#numberOf = undefined;
@@ -89,7 +90,14 @@ export class UpdateWriter {
 
   /** The operations of some replicas, each from the given number on. Changes `from`. */
   some(from: Map<number, number>): Uint8Array {
+    this.sections(from);
+    return this.#end();
+  }
+
+  /** The same without a header, in a shared writer. With `numberOf`, the ids have its numbers. */
+  sections(from: Map<number, number>, numberOf?: (id: string) => number): Writer {
     const { log } = this.#sequence;
+    this.#numberOf = numberOf;
     for (const [replica, seq] of from) from.set(replica, this.#whole(replica, seq));
     this.#begin();
     let current = -1;
@@ -108,7 +116,8 @@ export class UpdateWriter {
       this.#run(replica, run, from.get(replica)!);
     });
     flush();
-    return this.#end();
+    this.#numberOf = undefined;
+    return body;
   }
 
   /** If `from` is inside a character, starts one operation earlier. The receiver skips the operation that it already knows. */
