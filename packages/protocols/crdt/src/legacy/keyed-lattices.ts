@@ -6,7 +6,7 @@ import type { Dot } from "@coterie/clocks";
 import { Reader } from "../bytes/reader.ts";
 import type { Entry } from "../document/entries/entry.ts";
 import { Change } from "../document/lattices/change.ts";
-import { checkStore, contextOf, eventsIn, type LatticeState } from "../document/lattices/lattices.ts";
+import { checkStore, contextOf, type LatticeState } from "../document/lattices/lattices.ts";
 import { unknownCodec } from "../document/schema/signature.ts";
 import { dotsFor, ownCodec } from "../document/schema/stored-codecs.ts";
 import { CorruptBytesError, InvalidUpdateError } from "../errors.ts";
@@ -29,7 +29,7 @@ export class KeyedLattices {
     const stores = this.#each(reader, lengths, (content, place) =>
       checkStore(place.entry, readStore(content, place), context),
     );
-    return { events: eventsIn(context), context, stores };
+    return { context, stores };
   }
 
   change({ bytes, lengths }: Encoded): Change {

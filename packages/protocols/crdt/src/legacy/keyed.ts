@@ -16,14 +16,14 @@ import type { Entry } from "../document/entries/entry.ts";
 import { below, namesOf, UnknownPartError } from "../document/entries/key-lookup.ts";
 import type { Epoch } from "../document/epoch.ts";
 import { Feature } from "../document/feature.ts";
-import type { DecodeOptions, Loaded } from "../document/formats/document.ts";
+import type { DecodeOptions, Stored } from "../document/formats/document.ts";
 import { DOCUMENT, UPDATE } from "../document/formats/head.ts";
 import { storedPart } from "../document/formats/parts.ts";
 import { readSections } from "../document/formats/runs.ts";
 import type { Operations, Section, Update } from "../document/formats/update.ts";
 import type { Run } from "../document/history/history.ts";
 import { latticePlugin, receivedLattices } from "../document/lattices/lattice-plugin.ts";
-import type { AnyLattices, LatticeState } from "../document/lattices/lattices.ts";
+import { type AnyLattices, eventsIn, type LatticeState } from "../document/lattices/lattices.ts";
 import { checkRoot, fieldFor } from "../document/schema/hidden-fields.ts";
 import { decodeKinds, type Kinds } from "../document/schema/kinds.ts";
 import { isCustom, unknownCodec } from "../document/schema/signature.ts";
@@ -180,7 +180,7 @@ function stateIn(
 ): LatticeState | undefined {
   if (!state?.bytes.length) return undefined;
   if (latticePlugin.provided) return new latticePlugin.provided.KeyedLattices(places).state(state);
-  lattices.loadContext(new Reader(state.bytes).block());
+  lattices.readContext(new Reader(state.bytes).block());
   return undefined;
 }
 
@@ -212,23 +212,22 @@ export function decodeKeyedUpdate(bytes: Uint8Array, lattices: AnyLattices): Upd
   });
 }
 
-export function loadKeyed(contents: Contents, bytes: Uint8Array, options: DecodeOptions): Loaded {
-  const [keyed, { lattices }] = [readKeyed(bytes, options.compression), contents];
+export function readKeyedDocument({ lattices }: Contents, bytes: Uint8Array, options: DecodeOptions): Stored {
+  const keyed = readKeyed(bytes, options.compression);
   const partOptions = sequenceOptionsOf(options);
-  contents.admitParts(keyed.parts.size, 0);
-  const { parts, state, first, sections } = withPlaces(keyed, lattices, (places) => {
-    const keys = new Map<string, string>();
-    const parts = [...keyed.parts].map(([key, stored]) => {
+  return withPlaces(keyed, lattices, (places) => {
+    const indexes = new Map<string, string>();
+    const parts = [...keyed.parts].map(([key, stored], at) => {
       const { entry, layout } = places.at(key);
-      keys.set(key, entry.key);
+      indexes.set(key, at as never);
       return storedPart(entry, stored, layout, partOptions);
     });
     const [state, first] = [keyed.state, keyed.base?.state].map((one) => stateIn(one, places, lattices));
-    return { parts, state, first, sections: sectionsIn(keyed, places, keys) };
+    const events = first && eventsIn(first.context);
+    const start = events?.size
+      ? latticePlugin.required.encodeState(lattices.top, { ...first!, events })
+      : undefined;
+    const base = keyed.base && { seen: keyed.base.seen, lattices: start };
+    return { epoch: keyed.epoch, sections: sectionsIn(keyed, places, indexes), parts, state, base };
   });
-  if (state) lattices.merge(state);
-  contents.admitNonEmpty(parts.filter(({ length }) => length > 0).length);
-  for (const part of parts) contents.adopt(part.at(part.entry.attached()), part.key);
-  const start = first?.events.size ? latticePlugin.required.encodeState(lattices.top, first) : undefined;
-  return { epoch: keyed.epoch, sections, base: keyed.base && { seen: keyed.base.seen, lattices: start } };
 }

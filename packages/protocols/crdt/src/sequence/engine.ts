@@ -1,6 +1,6 @@
 import { isBytes } from "../bytes/is-bytes.ts";
 import { Reader } from "../bytes/reader.ts";
-import type { Writer } from "../bytes/writer.ts";
+import { Writer } from "../bytes/writer.ts";
 import { InvalidArgumentError, LimitExceededError, ReplicaReusedError } from "../errors.ts";
 import { noBytes } from "./columns.ts";
 import type { Content } from "./content.ts";
@@ -81,8 +81,16 @@ export class Engine {
 
   encode({ history = false, compression }: EncodeOptions): Uint8Array {
     const flags = (history ? WITH_HISTORY : 0) | (compression ? COMPRESSED : 0);
-    const body = new DocumentWriter(this.sequence, this.content).body(history);
-    return sealBody([DOCUMENT, DOCUMENT_FORMAT, this.content.tag, flags], body, compression);
+    const body = new Writer(1024);
+    new DocumentWriter(this.sequence, this.content).write(body, history);
+    return sealBody([DOCUMENT, DOCUMENT_FORMAT, this.content.tag, flags], body.bytes(), compression);
+  }
+
+  /** The same within a document's file, which has the checksum and numbers the ids. */
+  write(writer: Writer, history: boolean): void {
+    writer.byte(this.content.tag);
+    writer.byte(history ? WITH_HISTORY : 0);
+    new DocumentWriter(this.sequence, this.content).write(writer, history);
   }
 
   version(): Version {

@@ -56,6 +56,13 @@ export class Log {
     return this.#elements;
   }
 
+  /** The number of replicas with operations. */
+  get writers(): number {
+    let count = 0;
+    for (const next of this.#nexts) if (next > 0) count++;
+    return count;
+  }
+
   /** The next sequence number of a replica; 0 if it is unknown. */
   next(replica: number): number {
     return this.#nexts[replica] ?? 0;

@@ -154,7 +154,7 @@ export abstract class EngineReplica<Inserted extends Joinable> implements Replic
   }
 
   get writers(): number {
-    return this.version().size;
+    return this.engine.sequence.log.writers;
   }
 
   encode(options: EncodeOptions = {}): Uint8Array {

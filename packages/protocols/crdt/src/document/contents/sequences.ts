@@ -197,7 +197,7 @@ export class SequencePart {
 
   /** The content of a text that has exactly one insertion, in any form. */
   firstInsertion(): FirstInsertion | undefined {
-    if (this.#first || this.schema.kind !== "text" || this.#emptied || this.writers !== 1) return this.#first;
+    if (this.#first || this.schema.kind !== "text" || this.#emptied) return this.#first;
     if (this.#loaded) return this.texts!.readFirstInsertion(this.#loaded.bytes);
     const writer = this.engine.onlyInserter;
     return writer === undefined || hasPairs(this.text) ? undefined : { text: this.text, writer };

@@ -77,9 +77,7 @@ function operationsFrom({ history, epoch }: Decoded, firsts: Version, causes: Ve
 /** The update must bring its reader to this replica's version. */
 function encoded(replica: Replica, update: Outline, keepsChanges: boolean, summary?: Summary): Uint8Array {
   const { contents, history } = replica;
-  const changes: Run[] = [];
-  for (const { runs } of update.sections)
-    for (const run of runs) if (run.part === undefined) changes.push(run);
+  const changes = update.sections.flatMap(({ runs }) => runs.filter(({ part }) => part === undefined));
   if ((keepsChanges || changes.length < 2) && changes.every(isSingle)) return encodeUpdate(replica, update);
   const { context } = contents.top;
   const count = countOf(changes);

@@ -16,7 +16,7 @@ import { DotColumns } from "../../kernel/dot-columns.ts";
 import type { Version } from "../../sequence/version.ts";
 import { type Entry, visit } from "../entries/entry.ts";
 import { type History, sizeOf } from "../history/history.ts";
-import { type AnyLattices, hasValue, type LatticeState } from "../lattices/lattices.ts";
+import type { AnyLattices, OutgoingState } from "../lattices/lattices.ts";
 
 const ROWS = [0, 1, 2];
 const COLUMNS = 20;
@@ -116,45 +116,44 @@ const RANGES_MAX = 16_000;
  * The part of the state that a replica lacks which has the dots up to `known`: the later dots, and all removals. A summary knows
  * the last dots better, and leaves out most removals that the replica has.
  */
-export function stateSince(lattices: AnyLattices, known: Version, summary?: Summary): LatticeState {
+export function stateSince(lattices: AnyLattices, known: Version, summary?: Summary): OutgoingState {
   const { top } = lattices;
   if (top.context.cloud.size > 0) return lattices.state();
-  const entries: Entry[] = [];
-  visit(top, (entry) => hasValue(entry) && entries.push(entry));
   const { last = known, cells } = summary?.sums ?? {};
-  const sums = cells && new Sums(entries, last);
+  const sums = cells && new Sums(lattices.entries(), last);
   const differs = (id: string, from: number, to: number): boolean =>
     sums?.differs(cells!, id, from, to) ?? true;
-  const isResent = (entry: Entry): boolean =>
-    changesInPlace(entry) &&
-    [...entry.shape.dots!.dots(entry.store)].some(({ id, counter }) => differs(id, counter, counter));
+  const context = {
+    has: (id: string, counter: number) => counter <= (last.get(id) ?? 0),
+  } as ReadonlyCausalContext;
   const [stored, resent] = [new DotColumns(), new DotColumns()];
-  for (const entry of entries) (isResent(entry) ? resent : stored).add(entry.shape.dots!.dots(entry.store));
-  const [events, shared] = [new Map<string, number[]>(), new Map<string, number>()];
+  const stores: [Entry, unknown][] = [];
+  visit(top, (entry) => {
+    const { store } = entry;
+    if (store === undefined) return;
+    const dots = entry.shape.dots!;
+    const own = dots.dots(store);
+    const isResent =
+      changesInPlace(entry) && [...own].some(({ id, counter }) => differs(id, counter, counter));
+    (isResent ? resent : stored).add(own);
+    const news = isResent ? store : dots.unknownTo(store, context);
+    if (!dots.isBottom(news)) stores.push([entry, news]);
+  });
+  const events = new Map<string, number[]>();
+  const crowded = new Set<string>();
   for (const id of top.context.vector.ids) {
     const mine = top.context.vector.get(id);
     const both = Math.min(mine, last.get(id) ?? 0);
     const gaps = both > 0 ? stored.gapsIn(id, [1, both]) : [];
-    let ranges: number[] = [];
-    for (let at = 0; at < gaps.length; at += 2) {
-      const [from, to] = [gaps[at]!, gaps[at + 1]!];
-      if (differs(id, from, to) || resent.hasWithin(id, from, to)) ranges.push(from, to);
-    }
-    if (ranges.length > 2 * RANGES_MAX) ranges = [1, mine];
-    else {
-      shared.set(id, both);
-      if (both < mine) ranges.push(both + 1, mine);
-    }
+    const isMissed = (from: number, to: number): boolean =>
+      differs(id, from, to) || resent.hasWithin(id, from, to);
+    const ranges = sums
+      ? gaps.filter((_, at) => isMissed(gaps[at - (at % 2)]!, gaps[at - (at % 2) + 1]!))
+      : gaps;
+    if (ranges.length > 2 * RANGES_MAX) crowded.add(id);
+    if (both < mine) ranges.push(both + 1, mine);
     if (ranges.length > 0) events.set(id, ranges);
   }
-  const context = { has: (id: string, counter: number) => counter <= (shared.get(id) ?? 0) };
-  const stores: [Entry, unknown][] = [];
-  for (const entry of entries) {
-    const dots = entry.shape.dots!;
-    const store = isResent(entry)
-      ? entry.store
-      : dots.unknownTo(entry.store, context as ReadonlyCausalContext);
-    if (!dots.isBottom(store)) stores.push([entry, store]);
-  }
-  return { events, stores };
+  if (crowded.size === 0) return { events, stores };
+  return stateSince(lattices, new Map([...last].filter(([id]) => !crowded.has(id))));
 }

@@ -35,7 +35,6 @@ export class DeletedParts {
 
   /** Takes the next part of a document. Advances the reader only if it returns the part. */
   read(entry: Entry, reader: Reader): SequencePart | undefined {
-    if (!lacksMark(entry)) return undefined;
     const fork = reader.fork();
     fork.ids = reader.ids;
     const part = this.#part(entry, fork);
@@ -84,13 +83,6 @@ export class DeletedParts {
     if (!isValid || body.left > 0 || proof.elements > options.elementsMax) return undefined;
     return new EncodedPart(type, ids, proof, start.raw(start.left), columnsSize);
   }
-}
-
-/** Whether a record key above has no presence mark. Parts elsewhere are rarely empty, so they are not examined twice. */
-function lacksMark(entry: Entry): boolean {
-  for (let at: Entry | undefined = entry; at !== undefined; at = at.above)
-    if (at.isKey && at.madeMark?.store === undefined) return true;
-  return false;
 }
 
 class EncodedPart implements Emptied {

@@ -8,7 +8,7 @@
 import { Reader } from "../../bytes/reader.ts";
 import { Writer } from "../../bytes/writer.ts";
 import { CorruptBytesError, InvalidUpdateError } from "../../errors.ts";
-import { COMPACT_FORMAT, loadKeyed } from "../../legacy/keyed.ts";
+import { COMPACT_FORMAT, readKeyedDocument } from "../../legacy/keyed.ts";
 import { type Compression, inflate, sealBody } from "../../sequence/formats/body.ts";
 import type { SequenceOptions } from "../../sequence/options.ts";
 import { writeVersion } from "../../sequence/version.ts";
@@ -16,16 +16,17 @@ import type { Contents } from "../contents/contents.ts";
 import { type SequencePart, sequenceOptionsOf } from "../contents/sequences.ts";
 import type { Epoch } from "../epoch.ts";
 import type { Replica } from "../exchange/exchange.ts";
-import { type Base, countOf, History, withoutDeltas } from "../history/history.ts";
+import { type Base, History, type Run } from "../history/history.ts";
 import { PackedRuns } from "../history/packed-runs.ts";
 import { encodedLattices, latticePlugin } from "../lattices/lattice-plugin.ts";
+import type { LatticeState } from "../lattices/lattices.ts";
 import type { DocumentEncodeOptions } from "../options.ts";
 import { addHidden, hasSuffixes } from "../schema/hidden-fields.ts";
 import { decodeKinds, encodeKinds } from "../schema/kinds.ts";
 import { BASE, readVersion } from "../version.ts";
 import { DOCUMENT, FORMAT } from "./head.ts";
 import type { Packing } from "./packing.ts";
-import { kindsInUse, PartsReader, PartsTaker, writeParts } from "./parts.ts";
+import { kindsInUse, PartsCollector, PartsReader, writeParts } from "./parts.ts";
 import { readSections, writeSections } from "./runs.ts";
 import type { Section } from "./update.ts";
 
@@ -41,8 +42,8 @@ export function encodeDocument(
   const base = options.history ? history.base : undefined;
   const sections = [...history.replicas()].sort().flatMap((replica) => {
     const from = epoch.base.get(replica) ?? 0;
-    const all = history.since(replica, from);
-    return all.length === 0 ? [] : [{ replica, from, runs: base ? all : withoutDeltas(all) }];
+    const runs = history.since(replica, from);
+    return runs.length === 0 ? [] : [{ replica, from, runs }];
   });
   const writer = new Writer(1024);
   writer.uint(epoch.number);
@@ -59,7 +60,8 @@ export function encodeDocument(
     writer.uint(past.length);
     writer.append(past);
   }
-  writeSections(writer, sections, writeParts(writer, contents, decodeKinds(kinds), base !== undefined));
+  const numbers = writeParts(writer, contents, decodeKinds(kinds), base !== undefined);
+  writeSections(writer, sections, numbers, base === undefined);
   const flags = (compression === undefined ? 0 : COMPRESSED) | (base ? WITH_HISTORY : 0);
   return sealBody([DOCUMENT, FORMAT, flags], writer.bytes(), compression);
 }
@@ -74,34 +76,77 @@ export interface Decoded {
   readonly epoch: Epoch;
 }
 
-/** What a file has besides its parts. `base` is the start of its history. */
-export interface Loaded {
+/** A file that was read for a document, but not yet taken into it. In its runs, the index of a part stands for its key. */
+export interface Stored {
   readonly epoch: Epoch;
   readonly sections: readonly Section[];
+  readonly parts: readonly SequencePart[];
+  readonly state: LatticeState | undefined;
+  /** The start of its history. */
   readonly base?: Base | undefined;
+  /** Has taken the parts already, and keeps their runs. */
+  readonly packed?: { readonly packing: Packing; readonly runs: Uint8Array } | undefined;
 }
 
-/** Decodes a document into `contents`. Throws CorruptBytesError, InvalidUpdateError or LimitExceededError. */
+/** Decodes a document into empty `contents`. Throws CorruptBytesError, InvalidUpdateError or LimitExceededError. */
 export function decodeInto(contents: Contents, bytes: Uint8Array, options: DecodeOptions): Decoded {
+  // A history begins with the state of all lattices, so it would unpack them at once.
+  const stored = readDocument(contents, bytes, options, !options.history);
+  const { epoch, parts, state, packed } = stored;
+  const numbered = checkedHistory(stored, options.historyBytesMax);
+  if (packed?.packing.count) {
+    // Nothing may keep the file: it has the content of keys that are deleted later.
+    const read = runsLater.bind(undefined, packed.packing, new Uint8Array(packed.runs), epoch);
+    numbered.runs = new PackedRuns(numbered.runs.keys(), read);
+    return { history: numbered, epoch };
+  }
+  if (!packed) {
+    contents.admitParts(parts.length, 0);
+    contents.admitNonEmpty(parts.filter(({ length }) => length > 0).length);
+    if (state) contents.lattices.merge(state);
+    for (const part of parts) contents.adopt(part.at(part.entry.attached()), part.key);
+  }
+  if (contents.sequences.size !== parts.length) throw new InvalidUpdateError("it has a text or list twice");
+  for (const runs of numbered.runs.values()) useKeys(runs, parts);
+  if (!options.history) return { history: numbered, epoch };
+  // If no history was stored, it begins with the current state.
+  numbered.base = stored.base ?? { seen: numbered.version(), lattices: encodedLattices(contents.lattices) };
+  if (stored.base) latticePlugin.provided?.checkHistory(contents, stored.base, stored.sections);
+  return { history: numbered, epoch };
+}
+
+/** Replaces the indexes of parts by their keys. */
+export function useKeys(runs: readonly Run[], parts: readonly SequencePart[]): void {
+  for (const run of runs) if (run.part !== undefined) (run as { part: string }).part = parts[+run.part]!.key;
+}
+
+/** Changes nothing in `contents` but its hidden fields, unless it `mayPack`. */
+export function readDocument(
+  contents: Contents,
+  bytes: Uint8Array,
+  options: DecodeOptions,
+  mayPack = false,
+): Stored {
   const opened = openDocument(bytes, options.compression);
-  if (opened === undefined) return checked(contents, loadKeyed(contents, bytes, options), options);
+  if (opened === undefined) return readKeyedDocument(contents, bytes, options);
   const { body, epoch, flags } = opened;
-  contents.lattices.loadContext(bytes[1] === FORMAT ? body.block() : body.section().block());
+  const context = contents.lattices.readContext(bytes[1] === FORMAT ? body.block() : body.section().block());
   const kinds = decodeKinds(body.block());
   addHidden(contents.lattices, kinds);
   const past = flags & WITH_HISTORY ? body.section() : undefined;
   const reader = new PartsReader(body, sequenceOptionsOf(options));
-  // A history begins with the state of all lattices, so it would unpack them at once. Packing reads each entry only once.
-  const mayPack = !options.history && contents.packsFrom !== Infinity && !hasSuffixes(kinds);
-  const packer = mayPack ? latticePlugin.provided?.packer(contents, reader) : undefined;
-  const sink = packer ?? new PartsTaker(contents, reader);
-  reader.read(body, contents.top, kinds, sink);
-  const rest = body.raw(body.left);
-  if (packer && packer.packing.count > 0)
-    return withPackedRuns(packer.packing, sink.parts, rest, epoch, options);
-  const sections = readSections(new Reader(rest), keysOf(sink.parts));
+  // Packing reads each entry only once.
+  const packs = mayPack && context && contents.packsFrom !== Infinity && !hasSuffixes(kinds);
+  if (packs) contents.lattices.merge({ context, stores: [] });
+  const packer = packs ? latticePlugin.required.packer(contents, reader) : undefined;
+  const collector = new PartsCollector(reader, context);
+  reader.read(body, contents.top, kinds, packer ?? collector);
+  const { parts } = packer ?? collector;
+  const runs = body.raw(body.left);
+  const sections = readSections(new Reader(runs), [...parts.keys()] as never[]);
   const base = past && options.history ? readHistory(past, contents, sections) : undefined;
-  return checked(contents, { epoch, sections, base }, options);
+  const state = context && { context, stores: collector.stores };
+  return { epoch, sections, parts, state, base, packed: packer && { packing: packer.packing, runs } };
 }
 
 /** The body of a document after its epoch. Undefined for the formats that name each part by its key. */
@@ -119,8 +164,6 @@ export function openDocument(
   return { body, flags, epoch: { number: body.uint(), mark: body.uint(), base: readVersion(body) } };
 }
 
-const keysOf = (parts: readonly SequencePart[]): string[] => parts.map(({ key }) => key);
-
 function readHistory(past: Reader, contents: Contents, sections: readonly Section[]): Base {
   const [seen, lattices] = [readVersion(past), new Uint8Array(past.block())];
   latticePlugin.provided?.readPastChanges(past, contents, sections);
@@ -128,18 +171,8 @@ function readHistory(past: Reader, contents: Contents, sections: readonly Sectio
   return { seen, lattices: lattices.length > 0 ? lattices : undefined };
 }
 
-function checked(contents: Contents, loaded: Loaded, options: DecodeOptions): Decoded {
-  const history = historyOf(contents, loaded, options);
-  checkNexts(contents.sequences, history);
-  if (loaded.base && options.history)
-    latticePlugin.provided?.checkHistory(contents, loaded.base, loaded.sections);
-  return { history, epoch: loaded.epoch };
-}
-
-function historyOf(contents: Contents, loaded: Loaded, options: DecodeOptions): History {
-  const { base: storedBase, epoch, sections } = loaded;
-  const base = options.history ? (storedBase ?? baseHere(contents, sections, epoch)) : undefined;
-  const history = new History(options.historyBytesMax, epoch.base, base);
+function historyOf(epoch: Epoch, sections: readonly Section[], bytesMax: number): History {
+  const history = new History(bytesMax, epoch.base);
   for (const { replica, from, runs } of sections) {
     if (from !== history.next(replica)) throw new InvalidUpdateError("its operations are not consecutive");
     history.add(replica, runs);
@@ -147,41 +180,13 @@ function historyOf(contents: Contents, loaded: Loaded, options: DecodeOptions): 
   return history;
 }
 
-/** Numbers serve as the keys of the parts, until the runs are needed. */
-function withPackedRuns(
-  packing: Packing,
-  parts: readonly SequencePart[],
-  bytes: Uint8Array,
-  epoch: Epoch,
-  options: DecodeOptions,
-): Decoded {
-  const sections = readSections(new Reader(bytes), [...parts.keys()] as never[]);
-  const history = historyOf(packing.contents, { epoch, sections }, options);
-  const numbered = { get: (at: string) => parts[+at], values: () => parts };
-  checkNexts(numbered, history, (at) => packing.partKeys()[+at]!);
-  // Nothing may keep the file: it has the content of keys that are deleted later.
-  const read = runsLater.bind(undefined, packing, new Uint8Array(bytes), epoch);
-  history.runs = new PackedRuns(history.runs.keys(), read);
-  return { history, epoch };
-}
-
 function runsLater(packing: Packing, bytes: Uint8Array, epoch: Epoch): History["runs"] {
-  const sections = readSections(new Reader(bytes), packing.partKeys());
-  return historyOf(packing.contents, { epoch, sections }, { historyBytesMax: 0 }).runs;
+  return historyOf(epoch, readSections(new Reader(bytes), packing.partKeys()), 0).runs;
 }
 
-/** If no history was stored, the history begins with the current state. */
-function baseHere({ lattices }: Contents, sections: readonly Section[], epoch: Epoch): Base {
-  const nexts = sections.map(({ replica, from, runs }) => [replica, from + countOf(runs)] as const);
-  return { seen: new Map([...epoch.base, ...nexts]), lattices: encodedLattices(lattices) };
-}
-
-/** The operations listed in the history must match the operations in the texts and lists. */
-function checkNexts(
-  sequences: { get(key: string): SequencePart | undefined; values(): Iterable<SequencePart> },
-  history: History,
-  keyOf: (part: string) => string = String,
-): void {
+/** The history of a file, whose operations must match those in its texts and lists. */
+export function checkedHistory({ epoch, sections, parts }: Stored, bytesMax: number): History {
+  const history = historyOf(epoch, sections, bytesMax);
   let listed = 0;
   for (const [replica, runs] of history.runs) {
     /** The next expected sequence number in each part whose operations by this replica have only partly been listed. */
@@ -191,11 +196,12 @@ function checkNexts(
       const next = begun.size > 0 ? (begun.get(part) ?? 0) : 0;
       if (next !== seq) throw new InvalidUpdateError("its operations are not consecutive");
       if (next > 0) begun.delete(part);
-      if (sequences.get(part)!.next(replica) === seq + size) listed++;
+      if (parts[+part]!.next(replica) === seq + size) listed++;
       else begun.set(part, seq + size);
     }
-    for (const key of begun.keys()) throw new InvalidUpdateError(`its history does not match ${keyOf(key)}`);
+    if (begun.size > 0) throw new InvalidUpdateError("its history does not match a text or list");
   }
-  for (const part of sequences.values()) listed -= part.writers - (part.next(BASE) > 0 ? 1 : 0);
+  for (const part of parts) listed -= part.writers - (part.next(BASE) > 0 ? 1 : 0);
   if (listed !== 0) throw new InvalidUpdateError("its history lacks writers of its texts and lists");
+  return history;
 }

@@ -75,9 +75,9 @@ export class Packer implements PartsSink {
     }
   }
 
-  lattice(entry: Entry, kinds: Kinds): void {
-    const { store, shape, context } = entry;
-    checkStore(entry, store, context);
+  lattice(entry: Entry, store: unknown, kinds: Kinds): void {
+    const { shape, context } = entry;
+    entry.store = checkStore(entry, store, context);
     if (!this.#isInKey) return;
     if (sharesObjects(entry)) {
       this.#stores ??= [];

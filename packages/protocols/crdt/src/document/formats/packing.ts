@@ -66,8 +66,8 @@ export class Packing {
     let number = 0;
     const sink: PartsSink = {
       key: (reader, record, name, kinds) => this.reader.readKey(reader, record.attach(name), kinds, sink),
-      lattice(entry, kinds) {
-        entry.store = key.stores?.[number++] ?? entry.store;
+      lattice(entry, store, kinds) {
+        entry.store = key.stores?.[number++] ?? store;
         found?.(kinds, undefined);
       },
       sequence(part, kinds) {

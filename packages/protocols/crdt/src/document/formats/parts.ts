@@ -6,6 +6,7 @@
  * with numbers for ids and without a checksum; or, for a single insertion, FIRST plus the writer's number, and the text.
  */
 
+import type { ReadonlyCausalContext } from "@coterie/clocks";
 import { readName, writeName } from "../../bytes/names.ts";
 import { Reader } from "../../bytes/reader.ts";
 import { Writer } from "../../bytes/writer.ts";
@@ -21,6 +22,7 @@ import { checkStore, isBottom } from "../lattices/lattices.ts";
 import { localName } from "../schema/hidden-fields.ts";
 import { addKinds, bareKinds, type Kinds } from "../schema/kinds.ts";
 import type { SequenceSchema } from "../schema/schema.ts";
+import { isMap } from "../schema/signature.ts";
 import { codecFor, dotsFor, type Layout } from "../schema/stored-codecs.ts";
 import type { DeletedParts } from "./deleted-parts.ts";
 import { readIds, useIds, writeWithIds } from "./head.ts";
@@ -35,30 +37,34 @@ function isUsed(entry: Entry): boolean {
   return entry.shape.dots ? !isBottom(entry) : (entry.part as SequencePart | undefined)?.hasHistory === true;
 }
 
-/** Whether any part at or below an entry has anything to store. With `kinds`, visits all, and adds the fields that have. */
-function holdsUsed(entry: Entry | PackedKey, kinds?: Kinds): boolean {
+/** Whether any part at or below an entry has anything to store. */
+function holdsUsed(entry: Entry | PackedKey): boolean {
   if (isPacked(entry)) return true;
-  const { shape, fields, keys, madeMark } = entry;
-  let holds = (madeMark !== undefined && !isBottom(madeMark)) || (shape.isPart && isUsed(entry));
-  if (holds && !kinds) return true;
-  if (keys) for (const key of storedKeys(entry)) holds = holdsUsed(key, kinds) || holds;
-  else if (fields)
-    for (const field of fields) {
-      if (field === undefined) continue;
-      const known = kinds?.fields.get(field.name as string);
-      if (known && holds && field.shape.isPart) continue;
-      const inner = kinds && (known ?? bareKinds(field.shape.signature));
-      if (!holdsUsed(field, inner)) continue;
-      if (!known) kinds?.fields.set(field.name as string, inner!);
-      holds = true;
-    }
-  return holds;
+  if (entry.madeMark !== undefined && !isBottom(entry.madeMark)) return true;
+  if (entry.shape.isPart) return isUsed(entry);
+  for (const below of entry.fields ?? storedKeys(entry)) if (below && holdsUsed(below)) return true;
+  return false;
+}
+
+/** Adds the fields below an entry that have anything to store. Most values of a record have no further ones. */
+function addUsed(entry: Entry, kinds: Kinds): void {
+  const { fields, shape } = entry;
+  if (entry.keys && isMap(shape.signature))
+    for (const key of storedKeys(entry)) if (!isPacked(key)) addUsed(key, kinds);
+  for (let slot = 0; fields && slot < fields.length; slot++) {
+    const field = fields[slot];
+    if (field === undefined) continue;
+    const name = shape.storedNames[slot]!;
+    const { signature } = shape.fields[slot]!;
+    if (!kinds.fields.has(name) && holdsUsed(field)) kinds.fields.set(name, bareKinds(signature));
+    if (isMap(signature) && kinds.fields.has(name)) addUsed(field, kinds.fields.get(name)!);
+  }
 }
 
 /** The fields that have anything to store. */
 export function kindsInUse({ top, packing }: Contents): Kinds {
   const kinds = bareKinds(top.shape.signature);
-  holdsUsed(top, kinds);
+  addUsed(top, kinds);
   for (const { entry, count } of packing?.uses.values() ?? []) if (count > 0) addKinds(kinds, entry);
   return kinds;
 }
@@ -115,9 +121,13 @@ function writeSequence(writer: Writer, part: SequencePart, history: boolean): vo
     writer.text(first.text);
     return;
   }
+  writer.byte(ENCODED);
+  if (part.isOpen) {
+    part.engine.write(writer, history || !part.engine.content.plain);
+    return;
+  }
   const stored = part.encode({ history });
   const reader = new Reader(stored, 2, stored.length - 4);
-  writer.byte(ENCODED);
   copyHead(reader, writer);
   writer.block(reader.raw(reader.left));
 }
@@ -135,37 +145,33 @@ function copyHead(reader: Reader, writer: Writer): void {
 export interface PartsSink {
   /** Must read the key, with `readKey`. The record has `count` keys. */
   key(reader: Reader, record: Entry, name: string, kinds: Kinds, count: number): void;
-  /** The entry has its store. */
-  lattice(entry: Entry, kinds: Kinds): void;
+  lattice(entry: Entry, store: unknown, kinds: Kinds): void;
   sequence(part: SequencePart, kinds: Kinds): void;
 }
 
-/** Takes all parts into the document at once. */
-export class PartsTaker implements PartsSink {
+/** Lists the parts of a file, without storing anything in their entries. */
+export class PartsCollector implements PartsSink {
   /** All texts and lists, in the order of the file. */
   readonly parts: SequencePart[] = [];
-  readonly #contents: Contents;
+  readonly stores: [Entry, unknown][] = [];
   readonly #reader: PartsReader;
-  #nonEmpty = 0;
+  readonly #context: ReadonlyCausalContext | undefined;
 
-  constructor(contents: Contents, reader: PartsReader) {
-    this.#contents = contents;
+  constructor(reader: PartsReader, context: ReadonlyCausalContext | undefined) {
     this.#reader = reader;
+    this.#context = context;
   }
 
   key(reader: Reader, record: Entry, name: string, kinds: Kinds): void {
-    this.#reader.readKey(reader, record.attach(name), kinds, this);
+    this.#reader.readKey(reader, record.under(name), kinds, this);
   }
 
-  lattice(entry: Entry): void {
-    checkStore(entry, entry.store, entry.context);
+  lattice(entry: Entry, store: unknown): void {
+    this.stores.push([entry, checkStore(entry, store, this.#context!)]);
   }
 
   sequence(part: SequencePart): void {
-    this.#contents.admitParts(1, 0);
-    if (part.length > 0) this.#contents.admitNonEmpty(++this.#nonEmpty);
     this.parts.push(part);
-    this.#contents.adopt(part, part.key);
   }
 }
 
@@ -192,6 +198,8 @@ export class PartsReader {
   readonly #options: SequenceOptions;
   readonly #deleted: DeletedParts | undefined;
   readonly #slots = new Slots();
+  /** Whether a record key above has no presence mark. Parts elsewhere are rarely empty, so they are not examined twice. */
+  #isDeleted = false;
 
   constructor(reader: Reader, options: SequenceOptions) {
     this.#ids = readIds(reader);
@@ -212,15 +220,17 @@ export class PartsReader {
       for (const { slot, inner } of this.#slots.of(entry, kinds))
         this.read(reader, entry.field(slot), inner, sink);
     else if (reader.peek() === ABSENT) reader.byte();
-    else if (shape.dots !== undefined) {
-      entry.store = dotsFor(shape, kinds.signature).read(reader);
-      sink.lattice(entry, kinds);
-    } else sink.sequence(this.#readSequence(reader, entry, kinds.signature), kinds);
+    else if (shape.dots !== undefined)
+      sink.lattice(entry, dotsFor(shape, kinds.signature).read(reader), kinds);
+    else sink.sequence(this.#readSequence(reader, entry, kinds.signature), kinds);
   }
 
   readKey(reader: Reader, key: Entry, kinds: Kinds, sink: PartsSink): void {
+    const outer = this.#isDeleted;
+    this.#isDeleted ||= reader.peek() === ABSENT;
     this.read(reader, key.mark, kinds, sink);
     this.read(reader, key, kinds, sink);
+    this.#isDeleted = outer;
   }
 
   #readRecord(reader: Reader, record: Entry, kinds: Kinds, sink: PartsSink): void {
@@ -242,7 +252,8 @@ export class PartsReader {
       if (part) return part;
       throw new CorruptBytesError(`the text at ${entry.key} is invalid`);
     }
-    const emptied = codecFor(entry.shape, layout) ? undefined : this.#deleted?.read(entry, reader);
+    const emptied =
+      this.#isDeleted && !codecFor(entry.shape, layout) ? this.#deleted?.read(entry, reader) : undefined;
     if (emptied !== undefined) return emptied;
     const writer = new Writer();
     writer.byte(DOCUMENT);

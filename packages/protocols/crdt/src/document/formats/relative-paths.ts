@@ -40,7 +40,8 @@ export class PathWriter {
   }
 
   write(part: Entry): void {
-    const [writer, { above, name }] = [this.#writer, part];
+    const writer = this.#writer;
+    const { above, name } = part;
     if (this.#fields === undefined) writer.uint(this.#at.shape.signature);
     this.#fields ??= [];
     if (above !== undefined && above !== this.#at) this.#go(above);
@@ -49,16 +50,19 @@ export class PathWriter {
   }
 
   #step(entry: Entry, kind: number): void {
-    const [writer, fields, { name, shape }] = [this.#writer, this.#fields!, entry];
+    const writer = this.#writer;
+    const fields = this.#fields!;
+    const { name, shape } = entry;
     if (entry.isKey) {
       writeName(writer, name as string, kind);
       return;
     }
     let number = 0;
-    for (const field of fields) {
-      if (field.name === name && field.shape.signature === shape.signature) break;
+    while (
+      number < fields.length &&
+      (fields[number]!.name !== name || fields[number]!.shape.signature !== shape.signature)
+    )
       number++;
-    }
     if (number < fields.length) writer.uint(KINDS * (FIELD + number) + KNOWN);
     else {
       writeName(writer, name as string, kind);
@@ -69,18 +73,16 @@ export class PathWriter {
 
   /** Writes the steps from the previous part to `to`: first up to the common ancestor, then down. */
   #go(to: Entry): void {
-    const down: Entry[] = [];
-    let [at, common, up] = [this.#at, to, 0];
-    for (let deeper = at.depth - common.depth; !isSamePlace(at, common); deeper -= Math.sign(deeper)) {
-      if (deeper >= 0) [at, up] = [at.above!, up + 1];
-      if (deeper > 0) continue;
-      down.push(common);
-      common = common.above!;
+    if (isSamePlace(this.#at, to)) return;
+    const isSibling = to.isKey && to.name !== "" && isSamePlace(this.#at.above, to.above);
+    if (!isSibling && this.#at.depth >= to.depth + (to.isKey ? 1 : 0)) {
+      this.#writer.uint(LEAVE);
+      this.#at = this.#at.above!;
+      this.#go(to);
+      return;
     }
-    const sibling = up > 0 && down.at(-1)?.isKey && down.at(-1)!.name !== "" ? down.pop() : undefined;
-    for (; up > (sibling ? 1 : 0); up--) this.#writer.uint(LEAVE);
-    if (sibling) this.#step(sibling, LEAVE);
-    while (down.length > 0) this.#step(down.pop()!, ENTER);
+    if (!isSibling) this.#go(to.above!);
+    this.#step(to, isSibling ? LEAVE : ENTER);
     this.#at = to;
   }
 }

@@ -5,27 +5,35 @@
  * number from 1, its size and its first sequence number in the part. A run of lattice changes is 0 and its size.
  */
 import type { Reader } from "../../bytes/reader.ts";
-import type { Writer } from "../../bytes/writer.ts";
+import { Writer } from "../../bytes/writer.ts";
 import { InvalidUpdateError } from "../../errors.ts";
 import type { Run } from "../history/history.ts";
 import { readReplica } from "../version.ts";
 import type { Section } from "./update.ts";
 
+/** With `joinsChanges`, consecutive runs of lattice changes become one. */
 export function writeSections(
-  writer: Writer,
+  out: Writer,
   sections: readonly Section[],
   numbers: ReadonlyMap<string, number>,
+  joinsChanges: boolean,
 ): void {
-  writer.uint(sections.length);
+  const writer = new Writer();
+  out.uint(sections.length);
   for (const { replica, from, runs } of sections) {
-    writer.text(replica);
-    writer.uint(from);
-    writer.uint(runs.length);
-    for (const { part, size, seq } of runs) {
+    let count = 0;
+    for (let at = 0; at < runs.length; count++) {
+      const { part, seq, from } = runs[at++]!;
+      if (part === undefined && joinsChanges) while (at < runs.length && runs[at]!.part === undefined) at++;
       writer.uint(part === undefined ? 0 : numbers.get(part)!);
-      writer.uint(size);
+      writer.uint(runs[at - 1]!.from + runs[at - 1]!.size - from);
       if (part !== undefined) writer.uint(seq);
     }
+    out.text(replica);
+    out.uint(from);
+    out.uint(count);
+    out.append(writer);
+    writer.reset();
   }
 }
 
@@ -37,7 +45,8 @@ export function readSections(reader: Reader, keys: readonly string[], more?: (ru
     let from = reader.uint();
     const section = { replica, from, runs: [] as Run[] };
     for (let runs = reader.count(2); runs > 0; runs--) {
-      const [number, size] = [reader.uint(), reader.uint()];
+      const number = reader.uint();
+      const size = reader.uint();
       if (size === 0 || !Number.isSafeInteger(from + size))
         throw new InvalidUpdateError("a run has an invalid size");
       const part = number > 0 ? keys[number - 1] : undefined;

@@ -7,7 +7,13 @@
 import { Reader } from "../../bytes/reader.ts";
 import { Writer } from "../../bytes/writer.ts";
 import type { Entry } from "../entries/entry.ts";
-import { type AnyLattices, checkStore, contextWith, type LatticeState } from "../lattices/lattices.ts";
+import {
+  type AnyLattices,
+  checkStore,
+  contextWith,
+  type LatticeState,
+  type OutgoingState,
+} from "../lattices/lattices.ts";
 import { readIds, writeWithIds } from "./head.ts";
 import { PathReader, PathWriter } from "./relative-paths.ts";
 
@@ -16,21 +22,22 @@ const LONG = LENGTHS - 1;
 /** A longer distance follows in a number of its own. */
 const FAR = 1 << 24;
 
-export function writeState(writer: Writer, places: PathWriter, { events, stores }: LatticeState): void {
+export function writeState(writer: Writer, places: PathWriter, { events, stores }: OutgoingState): void {
   writer.uint(events.size);
   for (const [id, ranges] of events) {
     writer.id(id);
     writer.uint(ranges.length / 2);
     for (let at = 0, last = 0; at < ranges.length; last = ranges[at + 1]!, at += 2) {
-      const [distance, length] = [ranges[at]! - last - 1, ranges[at + 1]! - ranges[at]!];
+      const distance = ranges[at]! - last - 1;
+      const length = ranges[at + 1]! - ranges[at]!;
       writer.uint(LENGTHS * Math.min(distance, FAR) + Math.min(length, LONG));
       if (distance >= FAR) writer.uint(distance - FAR);
       if (length >= LONG) writer.uint(length - LONG);
     }
   }
-  for (const [entry, store] of stores) {
-    places.write(entry);
-    entry.shape.dots!.write(writer, store);
+  for (const pair of stores) {
+    places.write(pair[0]);
+    pair[0].shape.dots!.write(writer, pair[1]);
   }
 }
 
@@ -41,7 +48,8 @@ export function readState(reader: Reader, places: PathReader): LatticeState {
     events.set(reader.id(), ranges);
     for (let left = reader.count(); left > 0; left--) {
       const head = reader.uint();
-      const [distance, length] = [Math.floor(head / LENGTHS), head % LENGTHS];
+      const distance = Math.floor(head / LENGTHS);
+      const length = head % LENGTHS;
       const from = (ranges.at(-1) ?? 0) + 1 + distance + (distance >= FAR ? reader.uint() : 0);
       ranges.push(from, from + length + (length === LONG ? reader.uint() : 0));
     }
@@ -52,11 +60,11 @@ export function readState(reader: Reader, places: PathReader): LatticeState {
     const entry = places.read();
     stores.push([entry, checkStore(entry, places.dotsOf(entry).read(reader), context)]);
   }
-  return { events, context, stores };
+  return { context, stores };
 }
 
 /** A state by itself. */
-export function encodeState(top: Entry, state: LatticeState): Uint8Array {
+export function encodeState(top: Entry, state: OutgoingState): Uint8Array {
   const out = new Writer();
   writeWithIds(out, (writer) => writeState(writer, new PathWriter(writer, top), state));
   return out.bytes();

@@ -22,7 +22,7 @@ import type { Epoch } from "../epoch.ts";
 import type { History, Run } from "../history/history.ts";
 import type { Change } from "../lattices/change.ts";
 import { latticePlugin, receivedLattices } from "../lattices/lattice-plugin.ts";
-import type { LatticeState } from "../lattices/lattices.ts";
+import type { LatticeState, OutgoingState } from "../lattices/lattices.ts";
 import { BASE, checkReceivedReplica, readVersion } from "../version.ts";
 import { checkedId, FORMAT, UPDATE, useIds } from "./head.ts";
 import { readOperations, writeOperations } from "./operations.ts";
@@ -84,7 +84,7 @@ export interface Outgoing extends Outline {
   readonly isOwn?: boolean;
   /** One of these replaces the single changes of lattices. */
   readonly result?: Change | undefined;
-  readonly state?: LatticeState | undefined;
+  readonly state?: OutgoingState | undefined;
 }
 
 /** The news of a text or list. */
@@ -122,7 +122,8 @@ const out = new Writer(256);
 export function encodeUpdate(known: Known, update: Outgoing): Uint8Array {
   const { epoch, withBase, causes, sections, isOwn } = update;
   const { replica: first = BASE, from = 0 } = sections[0] ?? {};
-  const [body, ids] = [spare ?? new Writer(256), new Map([[first, 0]])];
+  const body = spare ?? new Writer(256);
+  const ids = new Map<string, number>().set(first, 0);
   spare = undefined;
   body.reset();
   body.numberOf = (id) => ids.get(id) ?? ids.set(id, ids.size).size - 1;
@@ -169,7 +170,7 @@ class RunWriter {
   readonly #places: PathWriter;
   readonly #numbers = new Map<string, number>();
   /** The parts with operations of several writers, with the first sequence number of each. */
-  readonly #shared = new Map<string, Version>();
+  #shared: Map<string, Version> | undefined;
   /** The last text or list that was named. */
   #last: Entry | undefined;
 
@@ -182,11 +183,12 @@ class RunWriter {
     if (sections.length < 2) return;
     const firsts = new Map(sections.map(({ replica, from }) => [replica, from]));
     for (const [part, seqs] of known.history.firstSeqs(firsts, firsts.keys()))
-      if (seqs.size > 1) this.#shared.set(part, seqs);
+      if (seqs.size > 1) this.#shared = (this.#shared ?? new Map()).set(part, seqs);
   }
 
   write(): void {
-    const [writer, { sections, result, state }] = [this.#writer, this.#update];
+    const writer = this.#writer;
+    const { sections, result, state } = this.#update;
     for (const section of sections) {
       if (section !== sections[0]) {
         writer.uint(KINDS * SECTION + OTHER);
@@ -222,7 +224,7 @@ class RunWriter {
     if (number !== undefined) {
       writer.uint(KINDS * (NAMED + number) + EDITS);
       writer.uint(run.size);
-      if (this.#shared.has(key)) writer.uint(run.seq);
+      if (this.#shared?.has(key)) writer.uint(run.seq);
       return;
     }
     const part = this.#known.contents.sequences.get(key)!;
@@ -232,13 +234,14 @@ class RunWriter {
     }
     this.#numbers.set(key, this.#numbers.size);
     this.#last = part.entry;
-    const firsts = writeOperations(writer, part, section.replica, run, this.#shared.get(key));
-    if (firsts) this.#shared.set(key, firsts);
+    const firsts = writeOperations(writer, part, section.replica, run, this.#shared?.get(key));
+    if (firsts) this.#shared = (this.#shared ?? new Map()).set(key, firsts);
   }
 
   /** Names a part by an earlier operation, if there is one that takes little time to find. */
   #refer({ replica, from, runs }: Section, { seq }: Run, part: SequencePart): boolean {
-    const [writer, { history }] = [this.#writer, this.#known];
+    const writer = this.#writer;
+    const { history } = this.#known;
     if (this.#numbers.size === 0 && seq > 0 && history.partAt(replica, from - 1) === part.key) {
       writer.uint(KINDS * SAME_PART + EDITS);
       return true;
@@ -281,7 +284,8 @@ export function decodeUpdate(bytes: Uint8Array, known: Known): Update | UnknownR
     if (ids.push(id) === 1 && head & HAS_MORE_IDS) count += reader.count(2);
   }
   useIds(reader, ids);
-  const [number, mark] = head & IS_LATER_EPOCH ? [reader.uint(), reader.uint()] : [0, 0];
+  const number = head & IS_LATER_EPOCH ? reader.uint() : 0;
+  const mark = head & IS_LATER_EPOCH ? reader.uint() : 0;
   const withBase = (head & HAS_BASE) !== 0;
   const epoch = { number, mark, base: withBase ? readVersion(reader) : noVersion };
   const causes = new Map<string, number>();
@@ -395,7 +399,9 @@ class RunReader {
   }
 
   #referred(how: number): string | undefined {
-    const [reader, { history }, { replica, from }] = [this.#reader, this.#known, this.#section];
+    const reader = this.#reader;
+    const { history } = this.#known;
+    const { replica, from } = this.#section;
     if (how === BY_OTHER_OPERATION) return history.partAt(reader.id(), reader.uint());
     return history.partAt(replica, from - (how === SAME_PART ? 1 : reader.uint()));
   }

@@ -294,14 +294,3 @@ function joined(runs: readonly Run[]): Run[] {
   }
   return kept;
 }
-
-export function withoutDeltas(runs: readonly Run[]): Run[] {
-  const kept: Run[] = [];
-  for (const run of runs) {
-    const last = kept[kept.length - 1];
-    if (run.part === undefined && last?.part === undefined && last !== undefined)
-      kept[kept.length - 1] = { ...last, size: last.size + run.size };
-    else kept.push({ ...run, delta: undefined });
-  }
-  return kept;
-}

@@ -18,13 +18,15 @@ const FEW = 8;
 
 export type { Deltas };
 
-/** The lattices of a replica, or the part of them that another lacks. An event that is in none of the stores was removed. */
+/** The lattices of a replica, or the part of them that another lacks. An event of the context that is in no store was removed. */
 export interface LatticeState {
-  /** The events by writer, as ranges `[from, to, from, to, ...]`. */
-  readonly events: ReadonlyMap<string, readonly number[]>;
-  /** The same events, in a state that is to be merged. */
-  readonly context?: ReadonlyCausalContext;
+  readonly context: ReadonlyCausalContext;
   readonly stores: readonly (readonly [Entry, unknown])[];
+}
+
+/** A state that is to be written. It has the events by writer, as ranges `[from, to, from, to, ...]`. */
+export interface OutgoingState extends Pick<LatticeState, "stores"> {
+  readonly events: ReadonlyMap<string, readonly number[]>;
 }
 
 /**
@@ -100,26 +102,28 @@ export class Lattices {
   }
 
   /** Merges a state; returns the entries that may have changed. Visits all entries, unless it has none of their events. */
-  merge({ context: theirs, stores }: LatticeState): Entry[] {
-    const context = theirs!;
+  merge({ context, stores }: LatticeState): Entry[] {
     forgetCounts(this.top);
     const touched: Entry[] = [];
-    const listed = new Set<Entry>();
     const join = (entry: Entry, store: unknown): void => {
-      const [dots, before] = [entry.shape.dots!, entry.store];
-      const size = before === undefined ? 0 : dots.size(before);
-      this.#join(entry, store, context);
+      const dots = entry.shape.dots!;
+      const before = entry.store ?? dots.bottom();
+      const size = dots.size(before);
+      entry.store = dots.join(before, this.#context, store, context);
+      if (dots.isBottom(entry.store)) this.emptied++;
       if (dots.joinFew ? entry.store !== before : !dots.isBottom(store) || dots.size(entry.store) !== size)
         touched.push(entry);
     };
-    for (const [place, store] of stores) {
-      const entry = place.attached();
-      listed.add(entry);
-      join(entry, store);
+    const listed =
+      this.#context.isEmpty || this.#context.shared(context) === 0 ? undefined : new Set<Entry>();
+    for (const pair of stores) {
+      const entry = pair[0].attached();
+      listed?.add(entry);
+      join(entry, pair[1]);
     }
-    if (this.#context.shared(context) > 0)
+    if (listed)
       visit(this.top, (entry) => {
-        if (hasValue(entry) && !listed.has(entry)) join(entry, entry.shape.dots!.bottom());
+        if (entry.store !== undefined && !listed.has(entry)) join(entry, entry.shape.dots!.bottom());
       });
     this.#context.merge(context);
     return touched;
@@ -135,7 +139,7 @@ export class Lattices {
   }
 
   /** The whole state, which shares its stores with the entries. */
-  state(): LatticeState {
+  state(): OutgoingState {
     return { events: eventsIn(this.#context), stores: this.entries().map((entry) => [entry, entry.store]) };
   }
 
@@ -143,9 +147,9 @@ export class Lattices {
     return encodeCausalContext(this.#context);
   }
 
-  /** Begins the load of a file, whose stores are then put into the entries. If the load fails, call `clear`. */
-  loadContext(bytes: Uint8Array): void {
-    this.#context.merge(decodeCausalContext(bytes));
+  /** Undefined in a program without lattices. */
+  readContext(bytes: Uint8Array): ReadonlyCausalContext | undefined {
+    return decodeCausalContext(bytes);
   }
 
   /** Reverts a failed load. */
@@ -186,7 +190,7 @@ export function mutate(
 }
 
 /** Whether an entry is a lattice with content. */
-export function hasValue(entry: Entry): boolean {
+function hasValue(entry: Entry): boolean {
   return entry.shape.leaf !== undefined && !isBottom(entry);
 }
 
@@ -210,14 +214,14 @@ export function checkStore({ shape }: Entry, store: unknown, context: ReadonlyCa
   return store;
 }
 
-export function eventsIn(context: ReadonlyCausalContext): LatticeState["events"] {
+export function eventsIn(context: ReadonlyCausalContext): OutgoingState["events"] {
   const events = new Map<string, number[]>();
   for (const { id, from, to } of context.ranges()) getOrCreate(events, id, () => []).push(from, to);
   return events;
 }
 
 /** Throws CorruptBytesError if the ranges are invalid. */
-export function contextWith(events: LatticeState["events"]): ReadonlyCausalContext {
+export function contextWith(events: OutgoingState["events"]): ReadonlyCausalContext {
   try {
     return causalContext(Object.assign(Object.create(null), Object.fromEntries(events)));
   } catch (cause) {

@@ -3,7 +3,7 @@ import { areEqual } from "../../collections.ts";
 import { Entry } from "../entries/entry.ts";
 import { lacksType } from "../schema/hidden-fields.ts";
 import type { Shape } from "../schema/shape.ts";
-import type { AnyLattices, LatticeState } from "./lattices.ts";
+import type { AnyLattices, OutgoingState } from "./lattices.ts";
 
 /** An empty causal context, encoded. */
 const EMPTY = Uint8Array.of(18, 0, 160, 149, 71, 116);
@@ -27,7 +27,7 @@ export class NoLattices implements AnyLattices {
     return EMPTY;
   }
 
-  loadContext(bytes: Uint8Array): void {
+  readContext(bytes: Uint8Array): undefined {
     if (!areEqual(bytes, EMPTY)) throw lacksType(undefined);
   }
 
@@ -35,7 +35,7 @@ export class NoLattices implements AnyLattices {
     return [];
   }
 
-  state(): LatticeState {
+  state(): OutgoingState {
     return { events: new Map(), stores: [] };
   }
 

@@ -58,7 +58,8 @@ export class DocumentWriter {
     this.#carets = this.#table.map(() => 0);
   }
 
-  body(history: boolean): Uint8Array {
+  /** If `out` numbers the ids, the rest after them has a length. */
+  write(out: Writer, history: boolean): void {
     const runs: number[] = [];
     const { replicas, log } = this.#source;
     const start = this.#table.map((replica) => [replica, 0] as const);
@@ -68,16 +69,18 @@ export class DocumentWriter {
     });
     this.#endSection();
     this.#writeHidden();
-    const body = new Writer(1024);
-    body.uint(this.#table.length);
-    for (const replica of this.#table) body.raw(replicas.bytes(replica));
+    out.uint(this.#table.length);
+    for (const replica of this.#table) out.id(replicas.id(replica));
+    const body = out.numberOf ? new Writer() : out;
     for (const column of [this.#sections, this.#ops, this.#positions, this.#refs, this.#hidden]) {
       body.uint(column.length);
       body.append(column);
     }
     if (history) this.#writeHistory(body, runs);
     else this.#writeVisible(body);
-    return body.bytes();
+    if (body === out) return;
+    out.uint(body.length);
+    out.append(body);
   }
 
   #run(replica: number, run: number): void {
@@ -241,7 +244,7 @@ export class DocumentWriter {
   #writeHistory(body: Writer, runs: readonly number[]): void {
     const { log } = this.#source;
     const stretches = new Writer();
-    const text = new Writer(1024);
+    const text = new Writer();
     let gone = false;
     let length = 0;
     for (let i = 0; i < runs.length; i += 2) {
