@@ -22,8 +22,8 @@ export interface DocumentOptions extends SequenceOptions {
    */
   readonly history?: boolean;
   /**
-   * Maximum size of lattice changes kept for replicas that lack them, in bytes. Replicas that are further behind receive the
-   * whole lattice state. Each change takes about 400 bytes of memory beyond its size. Default 1 MiB, or 256 MiB with `history`.
+   * Maximum size of lattice changes kept for replicas that lack them, in bytes. Replicas that are further behind receive a
+   * part of the state. Each change takes about 400 bytes of memory beyond its size. Default 1 MiB, or 256 MiB with `history`.
    */
   readonly historyBytesMax?: number;
   /** Maximum number of texts and lists in the document. Default 1,048,576. */

@@ -81,15 +81,9 @@ export function readVersion(reader: Reader): Map<string, number> {
   return version;
 }
 
-/** Consecutive updates usually have the same writer, and comparing its id is faster than decoding and hashing it. */
-let lastReplica: string | undefined;
-
 export function readReplica(reader: Reader): string {
-  const size = reader.uint();
-  if (size === lastReplica?.length && reader.skipLetters(lastReplica)) return lastReplica;
-  const replica = reader.textOf(size);
+  const replica = reader.text();
   checkReceivedReplica(replica);
-  lastReplica = replica;
   return replica;
 }
 

@@ -1,5 +1,4 @@
 import { enableWinsFlag } from "../flags/flags.ts";
-import { OrderedLookup } from "../kernel/ordered-lookup.ts";
 import { KeyedLattices, readShortChange } from "../legacy/keyed-lattices.ts";
 import { pairMoves } from "./assign/hidden-moves.ts";
 import { movePairing } from "./assign/plan.ts";
@@ -9,7 +8,6 @@ import { dropEmpty, marksOf, recordValue } from "./contents/reading.ts";
 import { dropRemovedKeys } from "./contents/removed-keys.ts";
 import { latticeAccess } from "./contents/writing.ts";
 import { markShape } from "./entries/entry.ts";
-import { recordLookup } from "./entries/key-lookup.ts";
 import { listOrders } from "./events.ts";
 import { readSummary, stateSince, summaryOf } from "./exchange/summary.ts";
 import { bytesOf, readChange, writeChange } from "./formats/change.ts";
@@ -47,7 +45,6 @@ export function includeLattices(): void {
   movePairing.provided = pairMoves;
   listOrders.provided = orderEvents;
   markShape.provided = shapeOf(presence);
-  recordLookup.provided = OrderedLookup;
   latticePlugin.provided = {
     lattices: (shape) => new Lattices(shape),
     writeChange,

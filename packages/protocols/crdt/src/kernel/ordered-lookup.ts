@@ -18,15 +18,6 @@ export class OrderedLookup<K extends Key, V> {
     this.#next = this.#entries.next().value;
   }
 
-  get next(): V | undefined {
-    return this.#next?.[1];
-  }
-
-  /** Skips the next entry. */
-  step(): void {
-    this.#next = this.#entries.next().value;
-  }
-
   get(key: K): V | undefined {
     for (let skipped = 0; skipped < SKIPS && this.#next !== undefined && this.#next[0] < key; skipped++)
       this.#next = this.#entries.next().value;

@@ -1,5 +1,5 @@
 import type { Entry, ReadablePart } from "../entries/entry.ts";
-import { KeyLookup } from "../entries/key-lookup.ts";
+import { partAt } from "../entries/key-lookup.ts";
 import {
   copied,
   isPacked,
@@ -57,7 +57,7 @@ export class Reading<Part extends ReadablePart> {
 
   /** The part at a key. Throws if the key is not a path, or if the schema has no part there. */
   at(key: string): Entry {
-    return new KeyLookup(this.top).at(key);
+    return partAt(this.top, key);
   }
 
   putSequence(entry: Entry, part: Part, key?: string): void {

@@ -1,5 +1,5 @@
 import type { Entry } from "../entries/entry.ts";
-import { KeyLookup } from "../entries/key-lookup.ts";
+import { partAt } from "../entries/key-lookup.ts";
 import type { AnyChange } from "../schema/schema.ts";
 import { type AnyLattices, opened } from "./lattices.ts";
 
@@ -25,7 +25,7 @@ function currentValue(entry: Entry): unknown {
 export function latticeChanges(was: AnyLattices, is: AnyLattices): AnyChange[] {
   const keys = new Set([was, is].flatMap((lattices) => lattices.entries().map(({ key }) => key)));
   return [...keys].sort().flatMap((key) => {
-    const [before, after] = [new KeyLookup(was.top).at(key), new KeyLookup(is.top).at(key)];
+    const [before, after] = [partAt(was.top, key), partAt(is.top, key)];
     return after.isHidden || isSameValue(currentValue(before), currentValue(after))
       ? []
       : [latticeChange(after)];

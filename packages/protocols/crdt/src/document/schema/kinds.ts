@@ -25,12 +25,6 @@ export function addKinds(root: Kinds, { above, name, shape }: Entry): Kinds {
   return getOrCreate(outer.fields, name, () => bareKinds(shape.signature));
 }
 
-export function kindsOf(top: Entry, parts: Iterable<Entry>): Kinds {
-  const root = bareKinds(top.shape.signature);
-  for (const part of parts) addKinds(root, part);
-  return root;
-}
-
 /** Layout: the signature; for a map, the number of fields, and each field's name and kinds, sorted by name. */
 export function encodeKinds(root: Kinds): Uint8Array {
   const writer = new Writer();

@@ -14,7 +14,6 @@ import type {
 import { signatureOf } from "./signature.ts";
 import { RECORD } from "./signature-bits.ts";
 
-const utf8 = new TextEncoder();
 const sequenceKinds: ReadonlySet<string> = new Set(["text", "richText", "list", "movableList"]);
 
 /** What a document adds to its copy of a schema, for hidden fields. */
@@ -49,9 +48,6 @@ export class Shape {
   readonly holdsSequences: boolean;
   /** The end of each field's key, such as `"done"]`. */
   readonly ends: readonly string[];
-  readonly endBytes: readonly Uint8Array[];
-  /** For each field, its position in `inOrder`. */
-  readonly ranks: readonly number[];
   readonly #numbers: ReadonlyMap<string, number>;
 
   constructor(schema: Schema) {
@@ -79,9 +75,7 @@ export class Shape {
       this.values?.holdsSequences === true ||
       this.fields.some(({ holdsSequences }) => holdsSequences);
     this.ends = this.storedNames.map((name) => `${JSON.stringify(name)}]`);
-    this.endBytes = this.ends.map((end) => utf8.encode(end));
     this.inOrder = [...this.ends.keys()].sort((a, b) => (this.ends[a]! < this.ends[b]! ? -1 : 1));
-    this.ranks = this.storedNames.map((_, at) => this.inOrder.indexOf(at));
     this.#numbers = new Map(this.storedNames.map((name, at) => [name, at]));
   }
 
