@@ -23,6 +23,7 @@ export function drawId(label = ""): string {
   return `${start && `${start} `}!${btoa(String.fromCharCode(...randomBytes(9))).slice(3)}`;
 }
 
+/** Whether a replica id has the form of those that texts, lists and documents draw. */
 export function isDrawn(id: string): boolean {
   return RANDOM_PART.test(id);
 }

@@ -59,7 +59,7 @@ export { type DocumentVersion, decodeDocumentVersion, encodeDocumentVersion } fr
 export type { EditorUndo, EditorUndoOptions } from "./document/views/text-in.ts";
 export { type EditableRichText, type EditableText, textIn } from "./document/views/text-in.ts";
 export { trackValue } from "./document/views/track-value.ts";
-export { labelOf } from "./drawn-ids.ts";
+export { isDrawn, labelOf } from "./drawn-ids.ts";
 export {
   CorruptBytesError,
   CrdtError,

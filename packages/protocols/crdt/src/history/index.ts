@@ -18,5 +18,6 @@ export {
 } from "./content.ts";
 export { type Difference, difference } from "./difference.ts";
 export { encodeWithoutHistory, eraseHistory, hasHistoryGap } from "./erase.ts";
+export { rewriteUpdate } from "./relay.ts";
 export { type Moment, restore, valueAt } from "./restore.ts";
 export type { TextPiece } from "./text-pieces.ts";
