@@ -1,10 +1,12 @@
 // Copies in a real browser's database, and connections through a real proxy. pages.test.ts has everything that needs no browser.
+
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { fileURLToPath } from "node:url";
+import { isDeepStrictEqual } from "node:util";
 import { chromium, chromiumFlags } from "@coterie/browser";
-import type { Text } from "@coterie/crdt";
+import type { Document, Text } from "@coterie/crdt";
 import { needs, temporaryFolder, until } from "@coterie/test-support";
 import anyTest, { type ExecutionContext, type TestFn } from "ava";
 import { build } from "esbuild";
@@ -12,6 +14,7 @@ import { type Browser, chromium as browser, type Page } from "playwright-core";
 import type { ConnectOptions, DocumentConnection, Room } from "../../src/client.ts";
 import type { ServeOptions } from "../../src/index.ts";
 import { nginx, startNginx } from "../support/nginx.ts";
+import { board, boardUpdates, boardValue } from "../support/old-board.ts";
 import { serve } from "../support/served.ts";
 
 interface Context {
@@ -24,9 +27,11 @@ declare global {
   var client: DocumentConnection;
   var room: Room;
   var text: Text;
+  var shared: Document<typeof board>;
   var wasLost: boolean;
   function begin(url: string, options: ConnectOptions): Promise<void>;
   function reopen(): void;
+  function openBoard(): Promise<void>;
   function fill(isFull: boolean): void;
 }
 
@@ -34,7 +39,8 @@ const test = anyTest as TestFn<Context>;
 const inBrowser = needs("Chromium", chromium, test.serial);
 
 const program = `
-  import { createText } from "@coterie/crdt";
+  import { createDocument, createText } from "@coterie/crdt";
+  import { board } from "../support/old-board.ts";
   import { connectDocuments } from "../../src/client.ts";
   const add = IDBObjectStore.prototype.add;
   Object.assign(window, {
@@ -46,6 +52,11 @@ const program = `
     reopen() {
       window.text = createText({ replica: Math.random().toString(36).slice(2, 10) });
       window.room = client.open("notes", text);
+    },
+    openBoard() {
+      window.shared = createDocument(board);
+      window.room = client.open("board", shared);
+      return room.loaded;
     },
     fill(isFull) {
       IDBObjectStore.prototype.add = isFull ? function (...values) {
@@ -202,35 +213,48 @@ const oldUpdates = [
   "c101010a01086f6c642070616765000401b40120616e6420756e73656e741716625e",
 ];
 
+/** Adds entries as a page of 1.2.0 does. `user` is undefined if that page had an account. */
+function storeAsOld(
+  page: Page,
+  { url, account, user }: { url: string; account: string | null; user: string | null | undefined },
+  documents: readonly string[],
+  updates: readonly string[],
+): Promise<void> {
+  const name = user === undefined ? JSON.stringify(["coterie", "app", account]) : "app";
+  return page.evaluate(
+    async ([name, server, user, documents, updates]) => {
+      const request = indexedDB.open(name, 1);
+      request.onupgradeneeded = () =>
+        request.result
+          .createObjectStore("updates", { autoIncrement: true })
+          .createIndex("document", "document");
+      await new Promise((resolve) => Object.assign(request, { onsuccess: resolve }));
+      const transaction = request.result.transaction("updates", "readwrite");
+      for (const document of documents)
+        for (const bytes of updates)
+          transaction.objectStore("updates").add({ document, update: Uint8Array.from(bytes), server, user });
+      await new Promise((resolve) => Object.assign(transaction, { oncomplete: resolve }));
+      request.result.close();
+    },
+    [name, `${url}/`, user, documents, updates.map((hex) => [...Buffer.from(hex, "hex")])] as const,
+  );
+}
+
 for (const [who, account, user] of [
   ["without sign-in", null, null],
   ["with sign-in", "id of ann", "ann"],
   ["that had an account", "id of ann", undefined],
-] as const)
+] as const) {
+  const access: ServeOptions = account
+    ? { authorize: ({ token }) => ({ rights: "write", user: token }) }
+    : {};
+
   inBrowser(`a real browser opens and uploads the copies of a 1.x page ${who}`, async (t) => {
-    const { url, documents, stop } = await served(
-      t,
-      account ? { authorize: ({ token }) => ({ rights: "write", user: token }) } : {},
-    );
+    const { url, documents, stop } = await served(t, access);
     const open = await profile(t);
-    const name = user === undefined ? JSON.stringify(["coterie", "app", account]) : "app";
     const setup = await open(url, { keep: "unused", token: "other" });
-    await setup.evaluate(
-      async ([name, server, user, updates]) => {
-        client[Symbol.dispose]();
-        const request = indexedDB.open(name, 1);
-        request.onupgradeneeded = () => {
-          const store = request.result.createObjectStore("updates", { autoIncrement: true });
-          store.createIndex("document", "document");
-          for (const document of ["notes", "closed"])
-            for (const bytes of updates)
-              store.add({ document, update: Uint8Array.from(bytes), server, user });
-        };
-        await new Promise((resolve) => Object.assign(request, { onsuccess: resolve }));
-        request.result.close();
-      },
-      [name, `${url}/`, user, oldUpdates.map((hex) => [...Buffer.from(hex, "hex")])] as const,
-    );
+    await setup.evaluate(() => client[Symbol.dispose]());
+    await storeAsOld(setup, { url, account, user }, ["notes", "closed"], oldUpdates);
     if (account) {
       const bob = await open(url, { account: "id of bob", token: "bob" });
       await is(bob, "isStored");
@@ -247,6 +271,43 @@ for (const [who, account, user] of [
     await page.evaluate(() => client.deleteKept());
     t.is(await countKept(page), 0);
   });
+
+  inBrowser(
+    `a real browser saves the document of a 1.x page ${who}, which writes after a new page`,
+    async (t) => {
+      const content = (name: string) => (name === "notes" ? "text" : board);
+      const { url, documents, stop } = await served(t, { ...access, content });
+      const has = (name: string, value: unknown): Promise<unknown> =>
+        until(async () =>
+          isDeepStrictEqual(await documents.use(name, (one: typeof shared) => one.value()), value),
+        );
+      const open = await profile(t);
+      const visit = async (): Promise<Page> => {
+        const page = await open(url, { account, token: "ann" });
+        await page.evaluate(() => openBoard());
+        return page;
+      };
+      const old = await open(url, { keep: "unused", token: "other" });
+      await old.evaluate(() => client[Symbol.dispose]());
+      await storeAsOld(old, { url, account, user }, ["closed"], boardUpdates);
+      await storeAsOld(old, { url, account, user }, ["board"], boardUpdates.slice(0, 2));
+      const first = await visit();
+      await has("closed", boardValue);
+      // Enough updates to replace the old entries by one.
+      await first.evaluate(async () => {
+        for (let count = 0; count < 250; count++) await shared.root.votes.add(1);
+      });
+      await Promise.all([is(first, "isStored"), is(first, "isKept")]);
+      await first.close();
+      await storeAsOld(old, { url, account, user }, ["board"], boardUpdates.slice(2));
+      const [next, value] = [await visit(), { ...boardValue, votes: 256 }];
+      await has("board", value);
+      await is(next, "isKept");
+      await stop();
+      t.deepEqual(await (await visit()).evaluate(() => shared.value()), value);
+    },
+  );
+}
 
 inBrowser("a real browser asks before it closes a tab with unsaved work", async (t) => {
   const { url, stop } = await served(t);
