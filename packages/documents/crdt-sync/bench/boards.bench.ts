@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { type Bench, shuffled } from "@coterie/bench";
 import { bundleSizes } from "./boards/bundles.ts";
-import { defaultFormats, withHistory } from "./boards/library.ts";
+import { withHistory } from "./boards/library.ts";
 import type { Figures } from "./boards/page-process.ts";
 import { alone, type Setup, throughFile, throughServer } from "./boards/rounds.ts";
 
@@ -28,7 +28,7 @@ interface Group {
 }
 
 const traces = ["automerge-paper", "seph-blog1", "sveltecomponent"];
-const all = { ours: 3, [defaultFormats]: 1, yjs: 3, loro: 1 };
+const all = { ours: 3, yjs: 3, loro: 1 };
 const opening = { ms: ["open and read", "ms"], mb: ["the page's memory", "MB"] } as const;
 const shown = (count: number): string => count.toLocaleString("en");
 
@@ -121,13 +121,12 @@ async function measure(
   for (const [key, [name, unit]] of Object.entries(rows)) {
     const {
       ours,
-      [defaultFormats]: old,
       [withHistory]: kept,
       ...peers
     } = Object.fromEntries(
       [...results].map(([library, figures]) => [library, figures.flatMap((one) => one[key] ?? [])]),
     );
-    const others = { ...(old && { [defaultFormats]: old }), ...(kept && { [withHistory]: kept }) };
+    const others = kept ? { [withHistory]: kept } : {};
     bench.reportRounds({ case: `${title}: ${name}`, unit, better: "lower", ours: ours!, others, peers });
   }
 }

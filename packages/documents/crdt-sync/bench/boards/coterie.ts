@@ -1,4 +1,4 @@
-import { createDocument, decodeDocument, documentSource, schema } from "@coterie/crdt";
+import { createDocument, decodeDocument, schema } from "@coterie/crdt";
 import { connectDocuments } from "@coterie/crdt-sync/client";
 import { type Library, notes, titleOf } from "./library.ts";
 
@@ -16,7 +16,7 @@ export const boardSchema = map({
   cells: record(lwwRegister<string | number>()),
 });
 
-export function coterie(compact: boolean): Library {
+export function coterie(): Library {
   return (bytes) => {
     const document = bytes ? decodeDocument(boardSchema, bytes) : createDocument(boardSchema);
     const { body, cards, cells } = document.root;
@@ -51,11 +51,10 @@ export function coterie(compact: boolean): Library {
       cells: () => document.value().cells,
       forget: () => void document.forgetForAll(),
       record() {
-        const source = documentSource(document);
-        return () => source.take({ compact })!;
+        return () => document.takeUpdate()!;
       },
       apply: (update) => void document.apply(update),
-      encode: () => document.encode({ compact }),
+      encode: () => document.encode(),
       connect(port) {
         const client = connectDocuments(`ws://127.0.0.1:${port}/`);
         const room = client.open("board", document);

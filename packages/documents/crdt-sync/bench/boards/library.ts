@@ -37,6 +37,3 @@ export const titleOf = (key: string): string => `Card ${key.slice(0, 4)}`;
 
 /** Coterie without `forgetAfter`. */
 export const withHistory = "ours, history kept";
-
-/** Coterie without the compact encodings. */
-export const defaultFormats = "ours, default formats";

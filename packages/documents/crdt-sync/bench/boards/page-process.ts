@@ -5,14 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { gunzipSync } from "node:zlib";
 import { serve } from "@coterie/bench";
 import { memory } from "../memory.ts";
-import {
-  type Board,
-  type Cell,
-  type Connection,
-  defaultFormats,
-  type Library,
-  withHistory,
-} from "./library.ts";
+import { type Board, type Cell, type Connection, type Library, withHistory } from "./library.ts";
 
 export type Figures = Readonly<Record<string, number>>;
 
@@ -39,7 +32,7 @@ async function library(): Promise<Library> {
   const { load } = await import(loader!);
   if (name === "yjs") return (await import("./yjs.ts")).yjs(load);
   if (name === "loro") return (await import("./loro.ts")).loro(load);
-  return (await import("./coterie.ts")).coterie(name !== defaultFormats);
+  return (await import("./coterie.ts")).coterie();
 }
 
 const newKeys = (count: number): string[] => Array.from({ length: count }, () => crypto.randomUUID());
