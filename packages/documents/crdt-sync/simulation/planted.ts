@@ -32,7 +32,7 @@ export const planted: readonly PlantedBug[] = [
     "peers-not-stored",
     "keeps the changes of peers only in memory",
     "shared-document",
-    "storing: this.#store(portable)",
-    "storing: from && this.#store(portable)",
+    "storing: this.#store(news)",
+    "storing: from && this.#store(news)",
   ),
 ];

@@ -1,6 +1,10 @@
 import {
   type Document,
+  decodeDocumentVersion,
+  decodeVersion,
   documentSource,
+  encodeDocumentVersion,
+  encodeVersion,
   type Schema,
   type SyncSource,
   sequenceSource,
@@ -25,6 +29,19 @@ export type ContentVersion = ReturnType<Content["version"]>;
 /** The number of operations by replica. */
 export function seenIn(version: ContentVersion): ReadonlyMap<string, number> {
   return "seen" in version ? version.seen : version;
+}
+
+export function versionIn(bytes: Uint8Array, content: Content): ContentVersion {
+  return "root" in content ? decodeDocumentVersion(bytes) : decodeVersion(bytes);
+}
+
+export function bytesOf(version: ContentVersion): Uint8Array {
+  return "seen" in version ? encodeDocumentVersion(version) : encodeVersion(version);
+}
+
+/** The version with which a copy asks for everything. */
+export function emptyVersion(content: Content): Uint8Array {
+  return bytesOf("root" in content ? { epoch: 0, mark: 0, seen: new Map() } : new Map());
 }
 
 export function countOf(version: ContentVersion): number {

@@ -1,6 +1,15 @@
 import type { ApplyReport } from "@coterie/crdt";
-import { shortened } from "./catch-up.ts";
-import { type Content, type ContentVersion, countOf, seenIn, sourceOf, tallyOf, totalOf } from "./content.ts";
+import { updateFor } from "./catch-up.ts";
+import {
+  bytesOf,
+  type Content,
+  type ContentVersion,
+  countOf,
+  seenIn,
+  sourceOf,
+  tallyOf,
+  totalOf,
+} from "./content.ts";
 
 /**
  * The operations that a room has neither received nor passed on. They are found by counting, because an event does not say who has
@@ -56,9 +65,21 @@ export class UnsentChanges {
   }
 
   /** Returns the unsent operations, and perhaps some received ones. Call it only if they `exist`. */
-  take(compact: boolean): Uint8Array {
-    const update = this.#take(compact);
-    return compact ? shortened(update, this.#content) : update;
+  take(): Uint8Array {
+    const [content, before, count] = [this.#content, this.#version, this.#count];
+    const ownIn = (version: ContentVersion): number => seenIn(version).get(content.replica) ?? 0;
+    // Undefined if the program, or another room, has taken the update.
+    const own = sourceOf(content).take();
+    this.#count = totalOf(content);
+    if (own && tallyOf(content)?.writer === content.replica && this.#advance()) return own;
+    this.#readVersion();
+    if (own && this.#count - count === ownIn(this.#version) - ownIn(before)) return own;
+    try {
+      return updateFor({ version: bytesOf(before) }, content) ?? content.encode();
+    } catch {
+      // The operations are part of discarded history.
+      return content.encode();
+    }
   }
 
   /** Updates the version in constant time, if only the last writer has added to it. Otherwise returns false. */
@@ -79,22 +100,5 @@ export class UnsentChanges {
     this.#rest = tallyOf(this.#content)?.rest;
     this.#version = this.#content.version();
     this.#total = countOf(this.#version);
-  }
-
-  #take(compact: boolean): Uint8Array {
-    const [content, before, count] = [this.#content, this.#version, this.#count];
-    const ownIn = (version: ContentVersion): number => seenIn(version).get(content.replica) ?? 0;
-    // Undefined if the program, or another room, has taken the update.
-    const own = sourceOf(content).take({ compact });
-    this.#count = totalOf(content);
-    if (own && tallyOf(content)?.writer === content.replica && this.#advance()) return own;
-    this.#readVersion();
-    if (own && this.#count - count === ownIn(this.#version) - ownIn(before)) return own;
-    try {
-      return content.updateSince(before as never);
-    } catch {
-      // The operations are part of discarded history.
-      return content.encode();
-    }
   }
 }

@@ -1,7 +1,6 @@
 // What a board costs on the wire and on disk, and how it fares with several schemas.
 import { createDocument, createText, documentSource, json, schema } from "@coterie/crdt";
 import test from "ava";
-import { summaryOf } from "../src/catch-up.ts";
 import { Histories } from "../src/history/server.ts";
 import { PackedContent } from "../src/server/documents/packing.ts";
 import { Pages, Server } from "./support/pages.ts";
@@ -45,7 +44,7 @@ test.serial(
     const server = await new Server(world, "s", { content: board, idleMs: 10 }).start();
     const mine = fresh();
     mine.assign(cards(500, { done: false }));
-    const snapshot = mine.encode({ compact: true }).length;
+    const snapshot = mine.encode().length;
     const come = (content) => cost(world, async () => (await visit(world, content)).close());
     t.true((await come(mine)).up < snapshot + 1_000);
     // This page keeps no deltas, like one that has loaded its changes from a file.
@@ -98,7 +97,7 @@ for (const [name, shape, create, fill] of [
   });
 
 for (const history of [false, true])
-  test.serial(`a return downloads about a snapshot, and uploads its history: ${history}`, async (t) => {
+  test.serial(`a return downloads only the result, and uploads its history: ${history}`, async (t) => {
     using world = new Pages();
     await serve(world, board, history);
     const come = (content) => cost(world, async () => (await visit(world, content)).close());
@@ -108,12 +107,12 @@ for (const history of [false, true])
     const keeper = await visit(world, fresh(board, { history: true }));
     mine.assign(cards(150, { done: false }));
     const [version, value] = [mine.version(), mine.value()];
-    mine.root.at(uuid(1)).x.set(-1);
-    const max = mine.encode({ compact: true }).length + 1_500;
+    for (let x = 1; x <= 500; x++) mine.root.at(uuid(1)).x.set(-x);
     await come(mine);
     t.deepEqual(keeper.content.at(version), value);
     if (history) t.deepEqual((await visit(world, fresh(board, { history }))).content.at(version), value);
-    t.true((await come(other)).down < max);
+    const { down } = await come(other);
+    t.true(down < 1.5 * mine.encode().length, `${down} bytes`);
     t.deepEqual(other.value(), mine.value());
   });
 
@@ -126,14 +125,14 @@ test("a server with history decodes a copy for a return only if that leaves out 
   const [content, page] = [fresh(shape, { history: true }), fresh(shape)];
   content.root.x.set(1);
   page.apply(content.encode());
-  const other = { version: documentSource(page).version(), summary: summaryOf(page) };
+  const other = { version: documentSource(page).version(), keepsHistory: false };
   const packed = new PackedContent({ used() {} }, content, {});
   content.root.body.insert(0, "a".repeat(20_000));
   reads = 0;
-  t.true(packed.missingIn(other, true).length > 20_000);
+  t.true(packed.missingIn(other).length > 20_000);
   t.is(reads, 0);
   content.root.body.remove(0, 20_000);
-  t.true(packed.missingIn(other, true).length < 1_000);
+  t.true(packed.missingIn(other).length < 1_000);
   t.true(reads > 0);
 });
 
@@ -147,7 +146,7 @@ test.serial("the browser's copy of a large document is combined when its updates
   t.is(world.browser.kept.length, 1);
 });
 
-test.serial("an import of many cards into an open room travels as a snapshot [slow]", async (t) => {
+test.serial("an import of many cards into an open room takes at most 80 bytes for each [slow]", async (t) => {
   using world = new Pages();
   await new Server(world, "s", { content: board }).start();
   const [page, other] = [await visit(world, fresh(board, { historyBytesMax: 1 })), await visit(world)];
@@ -156,7 +155,7 @@ test.serial("an import of many cards into an open room travels as a snapshot [sl
     for (const [key, card] of Object.entries(cards(5_000, { done: true })))
       page.content.assignAt([key], card);
   });
-  t.true(Math.max(up, down) < 1.1 * page.content.encode({ compact: true }).length, `${up} bytes`);
+  t.true(Math.max(up, down) <= 80 * 5_000, `${up} bytes`);
   t.true(page.room.status.isStored);
   t.deepEqual(other.content.value(), page.content.value());
 });
@@ -196,31 +195,20 @@ test.serial("a drag takes at most 94 bytes, and a keystroke 48", async (t) => {
   t.deepEqual(other.content.value(), page.content.value());
 });
 
-test.serial(
-  "the browser's copy and the journal get no compact bytes, but a saved file does [slow]",
-  async (t) => {
-    using world = new Pages();
-    const server = await new Server(world, "s", { content: board, idleMs: 10 }).start();
-    const arePortable = (all, base) => {
-      const source = documentSource(fresh());
-      if (base) source.apply(base);
-      return (
-        all.length > 0 && all.every((bytes) => source.apply(bytes) >= 0 && source.portable(bytes) === bytes)
-      );
-    };
-    const mine = fresh();
-    mine.assign(cards(150, { done: true }));
-    const pages = [await visit(world, mine), await visit(world, fresh(), { keep: "k", account: null })];
-    for (const { content } of pages) await cost(world, () => content.root.at(uuid(1)).title.insert(0, "a"));
-    const stored = () => server.do(() => server.store.read("notes"));
-    const { whole, updates } = await stored();
-    t.true(arePortable(updates, whole));
-    t.true(arePortable(world.browser.kept.map(({ update }) => update)));
-    for (const page of pages) await cost(world, page.close);
-    t.false(arePortable([(await stored()).whole]));
-    t.deepEqual((await visit(world)).content.value(), mine.value());
-  },
-);
+test.serial("the journal and the browser's copy get the bytes that a page has sent", async (t) => {
+  using world = new Pages();
+  const server = await new Server(world, "s", { content: board }).start();
+  const [{ content }] = [await visit(world), await visit(world, fresh(), { keep: "k", account: null })];
+  for (const letter of "abc") await cost(world, () => content.root.at(uuid(1)).title.insert(0, letter));
+  const { updates } = await server.do(() => server.store.read("notes"));
+  t.true(updates[2].length < 32);
+  for (const all of [updates, world.browser.kept.map(({ update }) => update)]) {
+    t.deepEqual([...all.at(-1)], [...updates[2]]);
+    const replayed = fresh();
+    for (const update of all.toReversed()) replayed.apply(update);
+    t.deepEqual(replayed.value(), content.value());
+  }
+});
 
 test.serial("a refusal because of a limit names the limit", async (t) => {
   using world = new Pages();
@@ -270,21 +258,19 @@ test.serial(
   },
 );
 
-test.serial("a server warns of a stored field that it cannot decode, and not of a hidden one", async (t) => {
+test.serial("a server keeps a field with a custom codec that its schema lacks", async (t) => {
+  using world = new Pages();
   const codec = { write: (writer, value) => writer.byte(value), read: (reader) => reader.byte() };
-  for (const [extra, warnings] of [
-    [lwwRegister(), 0],
-    [lwwRegister(codec), 1],
-  ]) {
-    using world = new Pages();
-    const earlier = boardWith({ extra });
-    const server = await new Server(world, "s", { content: earlier }).start();
-    const page = await visit(world, fresh(earlier));
-    await cost(world, () => page.content.assign(cards(2, { extra: 200 })));
-    page.close();
+  const earlier = boardWith({ extra: lwwRegister(codec) });
+  const server = await new Server(world, "s", { content: earlier }).start();
+  const page = await visit(world, fresh(earlier));
+  await cost(world, () => page.content.assign(cards(2, { extra: 200 })));
+  for (const extra of [201, 202]) {
     await server.stop();
     await server.start({ content: board });
-    await visit(world);
-    t.is(server.warnings.filter((text) => text.includes("cannot decode")).length, warnings);
+    page.content.root.at(uuid(1)).extra.set(extra);
+    await world.until(() => page.room.status.isStored);
+    t.deepEqual((await visit(world, fresh(earlier))).content.value(), page.content.value());
   }
+  t.deepEqual(server.warnings, []);
 });

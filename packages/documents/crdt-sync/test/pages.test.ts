@@ -15,6 +15,7 @@ import "./server/storage/saved-files.cases.ts";
 import "./server/connections/thin-links.cases.ts";
 import "./client/unsent-changes.cases.ts";
 import "./catch-up.cases.ts";
+import "./single-changes.cases.ts";
 import "./past-writers.cases.ts";
 import "./client/closed-rooms.cases.ts";
 import "./client/old-copies.cases.ts";

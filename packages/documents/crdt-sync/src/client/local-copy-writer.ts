@@ -1,5 +1,5 @@
-import { SNAPSHOT_OPERATIONS_MIN } from "../catch-up.ts";
-import { type Content, countOf, seenIn } from "../content.ts";
+import { missingIn } from "../catch-up.ts";
+import { type Content, emptyVersion, seenIn } from "../content.ts";
 import { SyncProblemError } from "../errors.ts";
 import type { LocalCopy } from "./local-copy.ts";
 
@@ -136,11 +136,10 @@ export class LocalCopyWriter {
 /** Encodes all content as one update, or as a document if it is large or lacks its early history. Undefined during a transaction. */
 export function encodeAll(content: Content): Uint8Array | undefined {
   try {
-    if (!("root" in content)) return content.updateSince(new Map());
-    const version = content.version();
-    return version.epoch > 0 || countOf(version) >= SNAPSHOT_OPERATIONS_MIN
-      ? content.encode({ history: true })
-      : content.updateSince({ ...version, seen: new Map() });
+    return (
+      missingIn({ version: emptyVersion(content) }, content) ??
+      content.updateSince(content.version() as never)
+    );
   } catch {
     return undefined;
   }

@@ -1,5 +1,5 @@
 /** A server that was restored from an export lacks the discarded history that leads from an old copy to its document. */
-import { type ApplyReport, decodeDocumentVersion, encodeDocumentVersion } from "@coterie/crdt";
+import { type ApplyReport, decodeDocumentVersion } from "@coterie/crdt";
 import { type Content, seenIn } from "../content.ts";
 
 /** Texts lack this method. */
@@ -10,11 +10,6 @@ export interface Reloadable {
 /** Whether the whole document may help after a refusal. The server quotes the CRDT's error in its reason. */
 export function mayReload(content: Content, code: string, reason: string): boolean {
   return "reload" in content && code === "invalid" && reason.includes("lacks discarded history");
-}
-
-/** The version with which a client asks for the whole document. */
-export function emptyVersion(): Uint8Array {
-  return encodeDocumentVersion({ epoch: 0, mark: 0, seen: new Map() });
 }
 
 /** Whether the server's version has all changes of the content. */

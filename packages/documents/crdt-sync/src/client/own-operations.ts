@@ -1,10 +1,9 @@
-import { decodeDocumentVersion, decodeVersion, encodeDocumentVersion, encodeVersion } from "@coterie/crdt";
-import { type Content, type ContentVersion, seenIn, sourceOf, tallyOf } from "../content.ts";
+import { isDrawn } from "@coterie/crdt";
+import { updateFor } from "../catch-up.ts";
+import { bytesOf, type Content, seenIn, tallyOf, versionIn } from "../content.ts";
 
 /** A shorter update whose reply was lost is compared at the next join. */
 const COMPARED_BYTES_MAX = 4_096;
-/** The end of an id that `@coterie/crdt` has drawn. */
-const DRAWN = /(^| )![\w+/]{9}$/;
 
 /** Numbers of a content's own operations. All its rooms share them. */
 interface Counts {
@@ -29,7 +28,7 @@ export class OwnOperations {
     this.#content = content;
     this.#counts = countsOf.get(content) ?? { known: this.count, verified: 0 };
     countsOf.set(content, this.#counts);
-    this.#mayBeRelayed = hasTabs || DRAWN.test(content.replica);
+    this.#mayBeRelayed = hasTabs || isDrawn(content.replica);
   }
 
   get count(): number {
@@ -67,7 +66,7 @@ export class OwnOperations {
   conflictsWith(version: Uint8Array): boolean {
     const [{ count }, { known, verified }] = [this, this.#counts];
     if (count <= Math.max(this.#loaded, verified)) return false;
-    const there = seenIn(this.#decode(version)).get(this.#content.replica) ?? 0;
+    const there = seenIn(versionIn(version, this.#content)).get(this.#content.replica) ?? 0;
     return there > (this.#mayBeRelayed ? count : known);
   }
 
@@ -76,21 +75,15 @@ export class OwnOperations {
    * tab, a file or `apply`. The server refuses the update if they differ from its own.
    */
   toCompareWith(version: Uint8Array): Uint8Array | undefined {
-    const [content, { verified }, decoded] = [this.#content, this.#counts, this.#decode(version)];
+    const [content, { verified }, decoded] = [this.#content, this.#counts, versionIn(version, this.#content)];
     if ((seenIn(decoded).get(content.replica) ?? 0) <= verified) return undefined;
     const seen = new Map(seenIn(decoded)).set(content.replica, verified);
     if (verified === 0) seen.delete(content.replica);
     try {
-      return sourceOf(content).since(
-        "seen" in decoded ? encodeDocumentVersion({ ...decoded, seen }) : encodeVersion(seen),
-      );
+      return updateFor({ version: bytesOf("seen" in decoded ? { ...decoded, seen } : seen) }, content);
     } catch {
       // The operations are part of discarded history, which both sides have in common.
       return undefined;
     }
-  }
-
-  #decode(version: Uint8Array): ContentVersion {
-    return "root" in this.#content ? decodeDocumentVersion(version) : decodeVersion(version);
   }
 }

@@ -1,7 +1,7 @@
 import { type ApplyReport, type SyncSource, writeAccessOf } from "@coterie/crdt";
 import { addListener, reportListenerError } from "@coterie/node-kit/web-client";
-import { missingIn, readsCompact, SNAPSHOT_OPERATIONS_MIN, summaryOf } from "../catch-up.ts";
-import { type Content, onChange, sourceOf, totalOf } from "../content.ts";
+import { missingIn, updateFor } from "../catch-up.ts";
+import { type Content, emptyVersion, onChange, sourceOf } from "../content.ts";
 import { RefusedError, RequestError, reusedReplica, SyncProblemError } from "../errors.ts";
 import { UnsentChanges } from "../unsent.ts";
 import type { ToClient } from "../wire/messages.ts";
@@ -13,7 +13,7 @@ import { Loading } from "./loading.ts";
 import type { LocalCopy } from "./local-copy.ts";
 import { encodeAll, isEmpty } from "./local-copy-writer.ts";
 import { type Applied, type LocalParts, LocalSync } from "./local-sync.ts";
-import { emptyVersion, isIncluded, mayReload, type Reloadable } from "./outdated.ts";
+import { isIncluded, mayReload, type Reloadable } from "./outdated.ts";
 import { OwnOperations } from "./own-operations.ts";
 import { RemotePresences } from "./presences.ts";
 import { StatusCell } from "./status.ts";
@@ -64,8 +64,6 @@ export class OpenRoom implements RetryableRoom {
   /** Stays true while a connected client joins again. */
   #isConnected = false;
   #mayWrite: boolean | undefined;
-  /** Whether the server reads the compact encoding. */
-  #isCompact = false;
   #error: Error | undefined;
   #joinProblem: SyncProblemError | undefined;
   #presenceProblem: SyncProblemError | undefined;
@@ -329,7 +327,7 @@ export class OpenRoom implements RetryableRoom {
 
   #sinceJoin(): Uint8Array | undefined {
     try {
-      return this.#joinedAt ? this.#source.since(this.#joinedAt) : encodeAll(this.content);
+      return this.#joinedAt ? updateFor({ version: this.#joinedAt }, this.content) : encodeAll(this.content);
     } catch {
       // History was discarded since then.
       return encodeAll(this.content);
@@ -345,9 +343,9 @@ export class OpenRoom implements RetryableRoom {
     const version = this.#isAccessQuery
       ? ACCESS_QUERY
       : this.#outdated
-        ? emptyVersion()
+        ? emptyVersion(content)
         : this.#source.version();
-    const summary = !this.#isAccessQuery && !this.#outdated ? summaryOf(content) : undefined;
+    const summary = !this.#isAccessQuery && !this.#outdated ? this.#source.summary?.() : undefined;
     try {
       link.send({
         kind: "join",
@@ -357,6 +355,7 @@ export class OpenRoom implements RetryableRoom {
         token,
         version,
         summary,
+        keepsHistory: this.#source.keepsHistory?.(),
       });
       this.#hasSentJoin = true;
     } catch (error) {
@@ -408,7 +407,7 @@ export class OpenRoom implements RetryableRoom {
     if (this.#error !== undefined || this.#isClosed) return;
     const isApplied = applied !== "pending" || this.#hasRejoined;
     this.#hasRejoined = applied === "pending";
-    // Joining again makes the server send the changes in a form that can be applied.
+    // The reply depends on changes that this content lacks. The next one includes them.
     if (!isApplied) return this.join();
     this.#send();
     this.#joiner.forgetToken();
@@ -420,7 +419,6 @@ export class OpenRoom implements RetryableRoom {
     this.#isBehind = !mayWrite && !this.#includesLocalChanges(version);
     // Sends changes that were made offline, in this tab or in another tab.
     try {
-      this.#isCompact = readsCompact(this.#source, server);
       const missing = mayWrite
         ? (this.#own.toCompareWith(version) ?? missingIn(server, this.content))
         : undefined;
@@ -467,28 +465,21 @@ export class OpenRoom implements RetryableRoom {
     const wasScheduled = this.#isSendScheduled;
     this.#isSendScheduled = false;
     if (!this.#unsent.exist) return wasScheduled ? this.updateStatus() : undefined;
-    const update = this.#unsent.take(this.#isCompact);
+    const update = this.#unsent.take();
     this.#hasOwnChanges = true;
     this.#parts.written?.();
     // The program itself has begun an epoch, without which the copy's later updates cannot be applied.
     if (this.#epoch !== epochOf(this.content)) this.local?.writer.writeAll();
     this.#epoch = epochOf(this.content);
-    this.local?.addOwn(this.#portable(update));
+    this.local?.addOwn(update);
     // Only a join tells a reader whether the server has these changes from another client.
     if (this.#mayWrite === false && !this.#isBehind) this.#scheduleRejoin();
     this.#write(update);
   }
 
-  /** The browser's copy and other tabs get the default encoding, because their readers may have another schema. */
-  #portable(update: Uint8Array, lengths = false): Uint8Array {
-    return this.#source.portable?.(update, lengths) ?? update;
-  }
-
-  #write(changes: Uint8Array): void {
+  #write(update: Uint8Array): void {
     // While the client joins again, its rights are unknown.
     if (this.#phase === "joined" && this.#mayWrite) {
-      // A server that cannot decode a field needs lengths to skip it.
-      const update = this.#isCompact ? changes : this.#portable(changes, true);
       const number = this.#unstored.add(update);
       this.#own.markSent(update);
       this.#parts.link.send({ kind: "update", room: this.#parts.number, number, update });
@@ -504,7 +495,6 @@ export class OpenRoom implements RetryableRoom {
   /** Applies an update from others. Also stores and forwards it: the tab that made the change may have been closed. */
   #receiveUpdate(update: Uint8Array, from: "server" | "tab"): Applied {
     const { pendingBytes } = this.#source;
-    const isFirst = "root" in this.content && totalOf(this.content) === 0;
     const applied = this.#apply(update, from === "tab");
     // Another client has sent changes that this reader had before the server.
     if (applied === "known" && this.#isBehind && this.#phase === "joined") this.#scheduleRejoin();
@@ -513,9 +503,7 @@ export class OpenRoom implements RetryableRoom {
     if (applied !== "changed") return applied;
     // The update has also made pending updates applicable, which are not stored yet.
     if (this.#source.pendingBytes < pendingBytes) this.local?.writer.writeAll();
-    // Converting the snapshot of a first visit would decode it a second time.
-    else if (isFirst && totalOf(this.content) >= SNAPSHOT_OPERATIONS_MIN) this.local?.writer.writeAll();
-    else this.local?.writer.add(this.#portable(update));
+    else this.local?.writer.add(update);
     if (from === "tab") this.#write(update);
     else {
       this.local?.retryStored();
@@ -559,7 +547,7 @@ export class OpenRoom implements RetryableRoom {
     this.#scheduleRejoin();
   }
 
-  /** Joins again later if updates are still pending: a program with an older schema may need the changes in another form. */
+  /** Joins again later if updates are still pending, to get the changes that they depend on. */
   #scheduleRejoin(): void {
     if (this.#isRejoinScheduled || !this.#parts.link.isOpen) return;
     this.#isRejoinScheduled = true;

@@ -13,8 +13,10 @@ export type ToServer =
       readonly replica: string;
       readonly token: string;
       readonly version: Uint8Array;
-      /** With a summary, even an empty one, both sides may use the compact encoding in this room. */
+      /** Limits the reply to the parts that differ. */
       readonly summary?: Uint8Array | undefined;
+      /** Whether the client asks for each change, and not only for their result. */
+      readonly keepsHistory?: boolean | undefined;
     }
   | { readonly kind: "update"; readonly room: number; readonly number: number; readonly update: Uint8Array }
   /** The client's presence state as JSON; empty to remove it. */
@@ -50,7 +52,7 @@ export type ToClient =
       readonly mayWrite: boolean;
       readonly version: Uint8Array;
       readonly update: Uint8Array;
-      /** Sent if the join had one. Blank unless the server lacks changes. */
+      /** Sent only if the server lacks changes. */
       readonly summary?: Uint8Array | undefined;
     }
   | { readonly kind: "update"; readonly room: number; readonly update: Uint8Array }
@@ -116,6 +118,11 @@ const block: Field = {
   write: (writer, value: Uint8Array) => writer.block(value),
   read: (reader) => reader.block(),
 };
+/** A block that arrives empty if it is missing. */
+const optional: Field = {
+  ...block,
+  write: (writer, value = new Uint8Array() as never) => writer.block(value),
+};
 /** The remaining bytes of the message. */
 const rest: Field = {
   write: (writer, value: Uint8Array) => writer.raw(value),
@@ -125,12 +132,23 @@ const rest: Field = {
 type Shapes<Message extends { readonly kind: string }> = {
   readonly [Kind in Message["kind"]]: readonly [
     number: number,
-    fields: { readonly [Name in Exclude<keyof Extract<Message, { kind: Kind }>, "kind" | "summary">]: Field },
+    fields: { readonly [Name in Exclude<keyof Extract<Message, { kind: Kind }>, "kind">]: Field },
   ];
 };
 
 const toServer: Shapes<ToServer> = {
-  join: [1, { room: uint, document: text, replica: text, token: text, version: rest }],
+  join: [
+    1,
+    {
+      room: uint,
+      document: text,
+      replica: text,
+      token: text,
+      keepsHistory: flag,
+      summary: optional,
+      version: rest,
+    },
+  ],
   update: [2, { room: uint, number: uint, update: rest }],
   present: [3, { room: uint, state: text }],
   leave: [4, { room: uint }],
@@ -140,7 +158,7 @@ const toServer: Shapes<ToServer> = {
 };
 
 const toClient: Shapes<ToClient> = {
-  joined: [1, { room: uint, mayWrite: flag, version: block, update: rest }],
+  joined: [1, { room: uint, mayWrite: flag, version: block, summary: optional, update: rest }],
   update: [2, { room: uint, update: rest }],
   stored: [3, { room: uint, number: uint }],
   present: [4, { room: uint, replica: text, state: text, user: text }],
@@ -150,9 +168,6 @@ const toClient: Shapes<ToClient> = {
   welcome: [22, { version: uint, presenceBytesMax: uint }],
   reply: [7, { room: uint, id: uint, code: text, reason: text, body: rest }],
 };
-
-/** Added to the number of a `join` or `joined` that has a summary, which follows its room. */
-const WITH_SUMMARY = 64;
 
 export interface MessageStart<Message> {
   readonly kind: Message extends { readonly kind: infer Kind } ? Kind : never;
@@ -173,13 +188,9 @@ function wire<Message extends { readonly kind: string }>(shapes: Shapes<Message>
   const kinds = new Map(
     known.map(([kind, [number, fields]]) => [number, [kind, Object.entries(fields)] as const]),
   );
-  const [joining, [room, ...others]] = kinds.get(1)!;
-  kinds.set(1 + WITH_SUMMARY, [joining, [room!, ["summary", block], ...others]]);
   return {
     encode(message) {
-      const number =
-        shapes[message.kind as Message["kind"]][0] +
-        ("summary" in message && message.summary ? WITH_SUMMARY : 0);
+      const [number] = shapes[message.kind as Message["kind"]];
       const writer = new Writer();
       writer.byte(number);
       for (const [name, field] of kinds.get(number)![1])

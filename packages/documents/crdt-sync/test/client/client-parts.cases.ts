@@ -1,5 +1,6 @@
 // The connection and the local copy of a page, with mocked timers, sockets and storage.
 import { mock } from "node:test";
+import { createText } from "@coterie/crdt";
 import test from "ava";
 import { Link } from "../../src/client/link.ts";
 import { LocalCopy } from "../../src/client/local-copy.ts";
@@ -123,7 +124,7 @@ function writing(t) {
   const copy = {
     add: (_, __, isWhole) => new Promise((resolve, reject) => writes.push({ isWhole, resolve, reject })),
   };
-  const writer = new LocalCopyWriter(copy, { updateSince: () => new Uint8Array() }, () => {});
+  const writer = new LocalCopyWriter(copy, createText(), () => {});
   const end = (how) => writes.shift()[how]() ?? turn();
   const pending = (ms = 0) => tick(ms) ?? writes.map(({ isWhole }) => (isWhole ? "whole" : "update")).join();
   return { writer, end, pending };

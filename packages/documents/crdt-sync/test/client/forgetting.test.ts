@@ -19,8 +19,8 @@ const notes = schema.map({
   written: schema.orSet(),
 });
 const serve = (world, idleMs = 4_000) => served(world, { content: notes, forgetAfter: 1, idleMs });
-const open = (world, replica, keep = "app", options = {}) =>
-  world.open(replica, { content: createDocument(notes, { replica, ...options }), keep, account: "user" });
+const open = (world, replica, keep = "app") =>
+  world.open(replica, { content: createDocument(notes, { replica }), keep, account: "user" });
 const textOf = (page) => page.content.value().text;
 
 async function write(world, page, words) {
@@ -29,9 +29,9 @@ async function write(world, page, words) {
 }
 
 /** Two tabs with the text "a", of which only the first has begun the next epoch. */
-async function splitTabs(world, options = {}) {
+async function splitTabs(world) {
   await serve(world);
-  const tabs = ["ahead", "behind"].map((replica) => open(world, replica, "app", options));
+  const tabs = ["ahead", "behind"].map((replica) => open(world, replica));
   await world.runFor(50);
   await write(world, tabs[0], "a");
   for (const tab of tabs) tab.setOffline(true);
@@ -81,20 +81,16 @@ test.serial("a tab of an earlier epoch closes no room, and sends its work again"
   t.is(ahead.room.status.error, undefined);
 });
 
-for (const shortUpdates of [false, true])
-  test.serial(
-    `the next page saves the work of a tab of an earlier epoch (short updates: ${shortUpdates})`,
-    async (t) => {
-      using world = new Pages();
-      const tabs = await splitTabs(world, { shortUpdates });
-      await write(world, tabs[1], "b");
-      tabs[0].do(() => tabs[0].room.local.writer.writeAll());
-      await world.runFor(20);
-      const page = await reload(world, tabs);
-      t.is(textOf(page), "ab");
-      t.like(page.room.status, { isStored: true, error: undefined, problem: undefined });
-    },
-  );
+test.serial("the next page saves the work of a tab of an earlier epoch", async (t) => {
+  using world = new Pages();
+  const tabs = await splitTabs(world);
+  await write(world, tabs[1], "b");
+  tabs[0].do(() => tabs[0].room.local.writer.writeAll());
+  await world.runFor(20);
+  const page = await reload(world, tabs);
+  t.is(textOf(page), "ab");
+  t.like(page.room.status, { isStored: true, error: undefined, problem: undefined });
+});
 
 test.serial("the work of a tab of 1.x reaches no open tab, and the next page saves it", async (t) => {
   for (const isSameEpoch of [false, true]) {
@@ -237,9 +233,7 @@ async function run(seed, reached, idleMs) {
   let visits = 0;
   const visit = (slot) => {
     // The first two pages are tabs of one browser.
-    const page = open(world, `${below(10)}-${visits++}`, slot < 2 ? "shared" : "other", {
-      shortUpdates: seed % 2 === 0,
-    });
+    const page = open(world, `${below(10)}-${visits++}`, slot < 2 ? "shared" : "other");
     const { content } = page;
     const apply = content.apply.bind(content);
     let paths = [];

@@ -257,7 +257,7 @@ export class Connection {
   }
 
   async #join(message: ToServer & { readonly kind: "join" }): Promise<void> {
-    const { room, document, replica, token, version, summary } = message;
+    const { room, document, replica, token, version } = message;
     const { documents, roomsMax } = this.#settings;
     if (this.#rooms.has(room)) return this.close(POLICY, "This room is already open.");
     if (this.#rooms.size >= roomsMax)
@@ -291,8 +291,8 @@ export class Connection {
         (shared) => {
           if (!isOpen()) return;
           asked = shared;
-          const member = this.#createMember(room, replica, granted, shared);
-          const update = shared.join(member, version, summary) ?? new Uint8Array();
+          const member = this.#createMember(message, granted, shared);
+          const update = shared.join(member, version, message.summary) ?? new Uint8Array();
           opening.open = { shared, member, mayWrite };
           this.#sentHistory.delete(room);
           for (const held of this.#held.take(room, document, user, mayWrite)) this.#handle(held);
@@ -303,9 +303,7 @@ export class Connection {
             mayWrite,
             version: shared.source.version(),
             update,
-            summary:
-              summary &&
-              (mayWrite && shared.source.lacks(version) ? shared.source.summary() : new Uint8Array()),
+            summary: mayWrite && shared.source.lacks(version) ? shared.source.summary() : undefined,
           } as const;
           // Waits for the disk, because the client treats everything in the server's version as stored.
           const storing = shared.whenStored();
@@ -396,11 +394,16 @@ export class Connection {
     this.#refuse(room, false, "unavailable", "The page was offline for a long time and joins again.");
   }
 
-  #createMember(room: number, replica: string, granted: AccessRights, shared: SharedDocument): Member {
+  #createMember(
+    { room, replica, keepsHistory }: ToServer & { readonly kind: "join" },
+    granted: AccessRights,
+    shared: SharedDocument,
+  ): Member {
     return {
       replica,
       user: granted.user,
       isDeniedHistory: !readsHistory(granted),
+      keepsHistory: keepsHistory === true && readsHistory(granted),
       update: (update) => this.#forward(room, shared, update),
       presence: (replica, state, user) =>
         this.#forwardPresence({ kind: "present", room, replica, state, user }),

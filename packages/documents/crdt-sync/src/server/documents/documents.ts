@@ -273,10 +273,7 @@ export class Documents {
     try {
       await this.visit(name, async (shared) => {
         const { applied, held } = this.#peers.merge(shared, update);
-        if (held > 0)
-          throw new InvalidUpdateError(
-            `it depends on changes that ${name} lacks, or has fields that cannot be skipped`,
-          );
+        if (held > 0) throw new InvalidUpdateError(`it depends on changes that ${name} lacks`);
         if (applied > 0 && isImport) this.#report(name, true);
         await shared.whenStored();
         if (isTombstone(name)) await this.deletion.received(shared.content);

@@ -1,43 +1,39 @@
 import { CrdtError } from "@coterie/crdt";
-import { decodeLike, encodeWithoutHistory } from "@coterie/crdt/history";
-import { missingIn, type OtherCopy } from "../../catch-up.ts";
-import { type Content, sourceOf, totalOf } from "../../content.ts";
+import { decodeLike, encodeWithoutHistory, rewriteUpdate } from "@coterie/crdt/history";
+import { type Content, type ContentVersion, totalOf } from "../../content.ts";
 
-/** A copy of an open document that erases deleted content. It serves the clients that may not read the history. */
+/** An open document without its deleted content. It serves the clients that may not read the history. */
 export class ErasedCopy {
   readonly #original: () => Content;
-  #copy: Content;
+  /** Undefined if the original keeps no history. */
+  #copy: Content | undefined;
+  /** The version to which `follow` has led. */
+  #version: ContentVersion;
 
-  constructor(original: () => Content) {
+  constructor(original: () => Content, keepsHistory: boolean) {
     this.#original = original;
-    this.#copy = this.#decode();
+    if (keepsHistory) this.#copy = this.#decode();
+    this.#version = original().version();
   }
 
-  missingIn(other: OtherCopy): Uint8Array | undefined {
-    return missingIn(other, this.#current(), true);
-  }
-
-  since(version: Uint8Array): Uint8Array | undefined {
-    return sourceOf(this.#current()).since(version);
+  get content(): Content {
+    if (this.#copy && totalOf(this.#copy) !== totalOf(this.#original())) this.#copy = this.#decode();
+    return this.#copy ?? this.#original();
   }
 
   /** Takes an update that the original has applied, and returns its changes. Even a short update may repeat deleted content. */
   follow(update: Uint8Array): Uint8Array {
-    const before = sourceOf(this.#copy).version();
+    const before = this.#version;
+    this.#version = this.#original().version();
     try {
-      this.#copy.apply(update);
-      return this.since(before) ?? this.#copy.encode();
+      this.#copy?.apply(update);
+      return rewriteUpdate(this.content, before, update);
     } catch (error) {
       // The program has discarded history.
       if (!(error instanceof CrdtError)) throw error;
-      this.#copy = this.#decode();
-      return this.#copy.encode();
+      this.#copy &&= this.#decode();
+      return this.content.encode();
     }
-  }
-
-  #current(): Content {
-    if (totalOf(this.#copy) !== totalOf(this.#original())) this.#copy = this.#decode();
-    return this.#copy;
   }
 
   #decode(): Content {

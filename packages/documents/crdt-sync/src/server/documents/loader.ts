@@ -96,11 +96,6 @@ export class Loader {
       encode: (current) => (isHeld() ? undefined : current.encode({ history: options.history })),
       decode: (bytes) => createContent(kind, bytes, options),
     });
-    if (kind !== "text" && !source.readsCompact(source.version()))
-      this.#warnOnce(
-        name,
-        "has a field that this server cannot decode, so it keeps all its updates, including deleted text. Put the field back into the schema in the option content. Your pages need not have it.",
-      );
     return {
       source,
       recorder: record?.(name, () => source.content, updates.length > 0 ? content.encode() : whole),

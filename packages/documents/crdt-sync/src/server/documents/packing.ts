@@ -1,15 +1,7 @@
 import type { ApplyReport, SyncSource } from "@coterie/crdt";
 import { decodeLike } from "@coterie/crdt/history";
 import type { Clock } from "@coterie/node-kit";
-import {
-  isEmptyCopy,
-  isShort,
-  mayKeepHistory,
-  missingIn,
-  type OtherCopy,
-  readsCompact,
-  summaryOf,
-} from "../../catch-up.ts";
+import { isEmptyCopy, missingIn, type OtherCopy, updateFor } from "../../catch-up.ts";
 import { type Content, onChange, sourceOf } from "../../content.ts";
 import { UnsentChanges } from "../../unsent.ts";
 
@@ -25,6 +17,8 @@ const PACKED_BYTES_MAX = 1 << 17;
 const SWEEP_MS = 250;
 /** The number of documents that are packed in one turn of the event loop. */
 const BATCH = 8;
+/** Removing the deleted content from a shorter update is not worth the time that it takes to decode the whole document. */
+const SHORT_BYTES = 1 << 14;
 
 export interface PackingHooks {
   /** Returns the bytes for `decode`; undefined if the content must stay as it is for now. */
@@ -43,9 +37,7 @@ export class PackedContent {
   readonly #packer: Packer;
   readonly #hooks: PackingHooks;
   #open: { readonly content: Content; readonly source: SyncSource; readonly stop: () => void } | undefined;
-  #packed:
-    | { readonly bytes: Uint8Array; readonly version: Uint8Array; readonly readsCompact: boolean }
-    | undefined;
+  #packed: { readonly bytes: Uint8Array; readonly version: Uint8Array } | undefined;
   #mayPack = true;
   /** Set once the program has the content, to which it can apply updates. */
   #unsent: UnsentChanges | undefined;
@@ -69,48 +61,37 @@ export class PackedContent {
     return this.#open?.source.version() ?? this.#packed!.version;
   }
 
-  /** Returns the program's changes, in the compact encoding. */
+  /** Returns the program's changes. */
   take(): Uint8Array | undefined {
-    if (this.#unsent === undefined) return this.#open?.source.take({ compact: true });
-    return !this.#unsent.receiving && this.#unsent.exist ? this.#unsent.take(true) : undefined;
+    if (this.#unsent === undefined) return this.#open?.source.take();
+    return !this.#unsent.receiving && this.#unsent.exist ? this.#unsent.take() : undefined;
   }
 
   since(version: Uint8Array): Uint8Array | undefined {
-    return this.#isPackedAt(version) ? undefined : this.#use().source.since(version);
+    return this.#isPackedAt(version) ? undefined : updateFor({ version }, this.content);
   }
 
-  summary(): Uint8Array {
-    return summaryOf(this.content);
+  summary(): Uint8Array | undefined {
+    return this.#use().source.summary?.();
   }
 
-  missingIn(other: OtherCopy, isPage = false): Uint8Array | undefined {
+  missingIn(other: OtherCopy): Uint8Array | undefined {
     if (this.#isPackedAt(other.version)) return undefined;
     const { content, source } = this.#use();
-    if (!source.keepsHistory?.() || mayKeepHistory(other)) return missingIn(other, content, isPage);
-    const isFirst = isEmptyCopy(other, content);
-    const update = isFirst ? undefined : source.since(other.version, other.summary);
-    if (!isFirst && (update === undefined || isShort(update, other))) return update;
-    const bytes = "root" in content ? content.encode({ compact: true }) : content.encode();
-    if (update !== undefined && "root" in content) {
+    if (!source.keepsHistory?.() || other.keepsHistory !== false) return missingIn(other, content);
+    if (!isEmptyCopy(other, content)) {
+      const update = updateFor(other, content);
+      // An update repeats the receiver's version.
+      if (update === undefined || update.length < SHORT_BYTES + other.version.length) return update;
       // Decoding a document takes long, and saves much only if most of the answer is removed content.
-      if (2 * update.length < bytes.length) return update;
-      const answer =
-        isPage && readsCompact(source, other) && bytes.length < 0.8 * update.length ? bytes : update;
-      if (answer.length < 2 * sizeOf((content as unknown as { value(): unknown }).value())) return answer;
+      if (
+        "root" in content &&
+        update.length < 2 * sizeOf((content as unknown as { value(): unknown }).value())
+      )
+        return update;
     }
-    // A copy without history answers, because updates, rich texts and movable lists would include removed content.
-    return missingIn(other, decodeLike(content, bytes, { unsafeReplicaId: content.replica }), isPage);
-  }
-
-  readsCompact(version: Uint8Array): boolean {
-    return this.#isPackedAt(version)
-      ? this.#packed!.readsCompact
-      : this.#use().source.readsCompact?.(version) === true;
-  }
-
-  /** Returns an update that was just applied or taken, in the default encoding, which a replica with any schema reads. */
-  portable(update: Uint8Array): Uint8Array {
-    return this.#use().source.portable?.(update) ?? update;
+    // A copy without history answers, because texts and lists would include removed content.
+    return missingIn(other, decodeLike(content, content.encode(), { unsafeReplicaId: content.replica }));
   }
 
   lacks(version: Uint8Array): boolean {
@@ -130,8 +111,7 @@ export class PackedContent {
     this.#mayPack = bytes.length <= PACKED_BYTES_MAX;
     if (!this.#mayPack) return true;
     // The copies do not keep the encoder's larger buffers alive.
-    const version = source.version().slice();
-    this.#packed = { bytes: bytes.slice(), version, readsCompact: source.readsCompact?.(version) === true };
+    this.#packed = { bytes: bytes.slice(), version: source.version().slice() };
     this.#open = undefined;
     stop();
     return true;

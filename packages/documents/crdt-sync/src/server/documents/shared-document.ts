@@ -1,6 +1,6 @@
 import { type ApplyReport, ReplicaReusedError } from "@coterie/crdt";
 import { StoppedError } from "@coterie/node-kit";
-import { mayKeepHistory, readsCompact } from "../../catch-up.ts";
+import { missingIn, updateFor } from "../../catch-up.ts";
 import { type Content, tallyOf } from "../../content.ts";
 import type { Recorder } from "../../history/recorder.ts";
 import type { Sender } from "../../history/witness.ts";
@@ -14,6 +14,8 @@ export interface Member {
   readonly user: string;
   /** Whether the client must get no deleted content. */
   readonly isDeniedHistory?: boolean;
+  /** Whether the client wants and may get each change, and not only their result. */
+  readonly keepsHistory?: boolean;
   /** Receives an update from others. */
   update(update: Uint8Array): void;
   /** Receives the presence state of another client; empty when that client has left. */
@@ -61,11 +63,9 @@ export class SharedDocument {
   readonly #hooks: DocumentHooks;
   readonly #members = new Map<string, Member>();
   readonly #observers = new Set<Observer>();
-  /** The members that read the compact encoding. */
-  readonly #compact = new WeakSet<Sender>();
   /** Presence states by replica, of members here and on other servers. */
   readonly #presences = new Map<string, Presence>();
-  /** Exists while the content keeps history, and a member may not read it. */
+  /** Exists while a member may not read the history. */
   #erased: ErasedCopy | undefined;
   /** The number of updates that are being written to disk, and one promise for all of them. */
   #writes = 0;
@@ -113,11 +113,10 @@ export class SharedDocument {
   /** Adds a client, and returns the changes that it lacks. Throws if the version is invalid, or older than the kept history. */
   join(member: Member, version: Uint8Array, summary?: Uint8Array): Uint8Array | undefined {
     this.forwardOwnChanges();
-    const other = { version, summary };
+    const other = { version, summary, keepsHistory: member.keepsHistory === true };
     const erased = this.#erasedFor(member);
-    const whole = !erased && mayKeepHistory(other) ? this.recorder?.wholeFor(version) : undefined;
-    const missing = erased ? erased.missingIn(other) : (whole ?? this.source.missingIn(other, true));
-    if (readsCompact(this.source, other)) this.#compact.add(member);
+    const whole = other.keepsHistory ? this.recorder?.wholeFor(version) : undefined;
+    const missing = erased ? missingIn(other, erased.content) : (whole ?? this.source.missingIn(other));
     const { replica } = member;
     // Usually this is the same client, whose old connection has not timed out yet.
     this.#members
@@ -132,7 +131,8 @@ export class SharedDocument {
 
   /** The changes that a member lacks. */
   since(member: Member, version: Uint8Array): Uint8Array | undefined {
-    return (this.#erasedFor(member) ?? this.source).since(version);
+    const { content } = this.#erasedFor(member) ?? this.source;
+    return updateFor({ version, keepsHistory: member.keepsHistory === true }, content);
   }
 
   leave(member: Member): void {
@@ -206,10 +206,9 @@ export class SharedDocument {
     const update = this.isClosed ? undefined : this.source.take();
     if (update === undefined) return;
     this.recorder?.ownChange();
-    const portable = this.source.portable(update);
-    this.#broadcast(update, portable);
-    this.#hooks.changed(portable);
-    void this.#store(portable);
+    this.#broadcast(update);
+    this.#hooks.changed(update);
+    void this.#store(update);
   }
 
   /** Resolves once the program's changes so far are on disk. Rejects if the document was closed before that. */
@@ -240,10 +239,10 @@ export class SharedDocument {
       if (applied === 0) return { ...report, storing: undefined };
       // Pending updates are neither stored nor forwarded until they are applied. Their senders still have them.
       const released = source.pendingBytes < pendingBytes ? source.since(before!) : undefined;
-      const portable = released ?? source.portable(update);
-      this.#broadcast(released ?? update, portable, released ? undefined : from);
-      if (from !== undefined) this.#hooks.changed(portable, from.user);
-      return { ...report, storing: this.#store(portable) };
+      const news = released ?? update;
+      this.#broadcast(news, released ? undefined : from);
+      if (from !== undefined) this.#hooks.changed(news, from.user);
+      return { ...report, storing: this.#store(news) };
     } finally {
       // The program's listeners may have changed the document, or thrown after the update was applied.
       this.forwardOwnChanges();
@@ -251,8 +250,8 @@ export class SharedDocument {
   }
 
   #erasedFor({ isDeniedHistory }: Member): ErasedCopy | undefined {
-    if (!isDeniedHistory || this.recorder === undefined) return undefined;
-    this.#erased ??= new ErasedCopy(() => this.content);
+    if (!isDeniedHistory) return undefined;
+    this.#erased ??= new ErasedCopy(() => this.content, this.recorder !== undefined);
     return this.#erased;
   }
 
@@ -269,12 +268,10 @@ export class SharedDocument {
     return storing;
   }
 
-  #broadcast(update: Uint8Array, portable: Uint8Array, from?: Sender): void {
-    const erased = this.#erased?.follow(portable);
+  #broadcast(update: Uint8Array, from?: Sender): void {
+    const erased = this.#erased?.follow(update);
     for (const member of this.#members.values())
-      if (member === from) continue;
-      else if (erased && member.isDeniedHistory) member.update(erased);
-      else member.update(this.#compact.has(member) ? update : portable);
+      if (member !== from) member.update(erased && member.isDeniedHistory ? erased : update);
     for (const observer of this.#observers) observer.changed();
   }
 }

@@ -1,4 +1,3 @@
-import { InvalidUpdateError } from "@coterie/crdt";
 import { endsWithin, errorText, type Host, StoppedError, TimeoutError, type Wait } from "@coterie/node-kit";
 import { isDamage } from "@coterie/storage";
 import { DocumentDeletedError } from "../../errors.ts";
@@ -314,23 +313,13 @@ export class Copier implements CopySources {
   /** Resolves once the peer's changes to a document are on this server's disk. */
   async #copy(peer: string, name: string, onStream?: () => void): Promise<void> {
     const documents = this.#documents;
-    const fetch = async (): Promise<Uint8Array | undefined> => {
+    try {
       const [version, summary] = await documents.visit(
         name,
         ({ source }) => [source.version(), source.summary()] as const,
       );
-      return this.#calls.updateSince(peer, name, version, { summary, onStream });
-    };
-    try {
-      const update = await fetch();
-      if (update === undefined) return;
-      // While the document stays open, its version asks for the lengths of the fields that it could not skip.
-      await documents.visit(name, () =>
-        documents.merge(name, update).catch(async (error: unknown) => {
-          if (!(error instanceof InvalidUpdateError)) throw error;
-          await documents.merge(name, (await fetch()) ?? update);
-        }),
-      );
+      const update = await this.#calls.updateSince(peer, name, version, { summary, onStream });
+      if (update !== undefined) await documents.merge(name, update);
     } catch (error) {
       if (!(error instanceof DocumentDeletedError)) throw error;
       if (!isCompanion(name)) await documents.deletion.delete(name);

@@ -32,7 +32,6 @@ export interface ChangesResponse {
 interface UpdateRequest {
   readonly name: string;
   readonly version: string;
-  /** A caller that sends a summary, even an empty one, also reads the compact encoding. */
   readonly summary?: string | undefined;
   /** The caller's file is damaged. A peer with a damaged file then answers at once, so that two repairs never wait for each other. */
   readonly isRepair?: boolean;
@@ -139,7 +138,7 @@ export class PeerCalls {
       summary,
       onStream,
     }: {
-      readonly summary?: Uint8Array;
+      readonly summary?: Uint8Array | undefined;
       readonly isRepair?: boolean;
       readonly onStream?: (() => void) | undefined;
     } = {},

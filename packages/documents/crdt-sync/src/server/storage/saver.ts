@@ -1,5 +1,4 @@
 import { createHash } from "node:crypto";
-import type { DocumentEncodeOptions } from "@coterie/crdt";
 import type { SharedDocument } from "../documents/shared-document.ts";
 import type { DocumentStore } from "./document-store.ts";
 
@@ -70,7 +69,7 @@ export class Saver {
     const saving = this.saving.then(async () => {
       if (this.#hasFailed) return false;
       if ((source.pendingBytes > 0 && !isRequired) || this.#hooks.isDeleted(name)) return false;
-      const bytes = recorder?.encode() ?? source.content.encode({ compact: true } as DocumentEncodeOptions);
+      const bytes = recorder?.encode() ?? source.content.encode();
       this.#savedBytes = bytes.length;
       const keepsPlace = mayKeepPlace && this.#hooks.isReportDue(name);
       const digest = digestOfVersion(source.version());
