@@ -23,7 +23,7 @@ import { changesTo, keptBy } from "./writing/user-changes.ts";
 export const fromText = "coterie:text";
 
 /** Marks the repairs of prosemirror-tables. All editors make the same repair of a remote change, so none of them shares it. */
-const repairsTables = "fix-tables$";
+export const repairsTables = "fix-tables$";
 
 /** Maximum number of nested updates, which happen when a plugin reacts to each update with another change. */
 const roundsMax = 8;

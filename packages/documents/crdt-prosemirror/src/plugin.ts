@@ -6,7 +6,7 @@ import { blockEndOf, blockName, formatOf, inlinePieces, leavesOf, nodeName } fro
 import { Blocks, type ReadableText } from "./blocks/blocks.ts";
 import { createId } from "./blocks/containers.ts";
 import { insertAll } from "./blocks/edits.ts";
-import { bindingOf, EditorBinding } from "./editor-binding.ts";
+import { bindingOf, EditorBinding, fromText, repairsTables } from "./editor-binding.ts";
 import { DocumentReader } from "./reading/document-reader.ts";
 import { type LogEntry, withEntry } from "./transaction-log.ts";
 import { closesStep, type Turn } from "./undo/undo-history.ts";
@@ -31,6 +31,11 @@ export function replicated(text: EditableRichText): Plugin {
           ? withEntry(last, transaction, selection)
           : last,
     },
+    // Commands ignore `editable`. A reader's editor still shows the text's changes, and repairs tables, which it does not write.
+    filterTransaction: (transaction) =>
+      access.mayWrite ||
+      !transaction.docChanged ||
+      Boolean(transaction.getMeta(fromText) || transaction.getMeta(repairsTables)),
     view(view) {
       const before = bindingOf(view);
       const isSame = before?.resume(text) ?? false;

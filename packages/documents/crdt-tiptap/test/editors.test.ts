@@ -268,8 +268,15 @@ test("an editor is not editable while its user may not write, and still shows ch
     [ann.isEditable, ann.view.dom.getAttribute("contenteditable"), ann.commands.undo(), ann.getText()],
     [false, "false", false, "a one two"],
   );
+  ann.chain().selectAll().toggleBold().run();
+  ann.commands.setContent("<p>graffiti</p>");
+  await meet();
+  t.deepEqual([ann.getHTML(), bob.getHTML()], Array(2).fill("<p>a one two</p>"));
   await report(true);
   t.true(ann.isEditable);
+  ann.chain().selectAll().toggleBold().run();
+  await meet();
+  t.is(bob.getHTML(), "<p><strong>a one two</strong></p>");
   ann.setEditable(false);
   t.false(ann.isEditable);
 });
