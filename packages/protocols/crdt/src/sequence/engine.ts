@@ -152,10 +152,11 @@ export class Engine {
     return isOneRun ? replicas.id(log.lastWriter) : undefined;
   }
 
-  /** The replica that has inserted the element to which a local operation refers. */
-  ownerOfTarget(seq: number): string | undefined {
+  /** The replica that has inserted the element to which an operation refers. */
+  ownerOfTarget(id: string, seq: number): string | undefined {
     const { log, replicas } = this.sequence;
-    const owner = log.refReplica(log.run(this.self, log.placeOf(this.self, seq)));
+    const writer = replicas.find(id)!;
+    const owner = log.refReplica(log.run(writer, log.placeOf(writer, seq)));
     return owner === ROOT ? undefined : replicas.id(owner);
   }
 

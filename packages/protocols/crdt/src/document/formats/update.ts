@@ -247,7 +247,7 @@ class RunWriter {
       return true;
     }
     // The index of the history pays only for a removed key, whose path would be most of the update.
-    const owner = runs.at(-1)!.delta?.removesKey && !part.first && part.engine.ownerOfTarget(seq);
+    const owner = runs.at(-1)!.delta?.removesKey && !part.first && part.engine.ownerOfTarget(replica, seq);
     const number = owner ? history.firstOperationIn(owner, part.key) : undefined;
     if (!owner || number === undefined || (owner === replica && number >= from)) return false;
     writer.uint(KINDS * (owner === replica ? BY_OWN_OPERATION : BY_OTHER_OPERATION) + EDITS);
