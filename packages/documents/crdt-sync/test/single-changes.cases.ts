@@ -1,5 +1,7 @@
 // Which pages get each change, and which only the result.
 import { createDocument, createText, schema } from "@coterie/crdt";
+import { seededRandom } from "@coterie/node-kit";
+import { depth } from "@coterie/test-support";
 import test from "ava";
 import { Histories } from "../src/history/server.ts";
 import { is, kept, served } from "./support/page-steps.ts";
@@ -134,4 +136,49 @@ test.serial("a reader's updates do not grow with the number of past writers", as
     t.true(reader.received.at(-1).length < 64, `${reader.received.at(-1).length} bytes`);
   }
   t.deepEqual(reader.content.value(), document.value());
+});
+
+test.serial("a reader can apply each update at once, whatever the writers do", async (t) => {
+  const mixed = map({
+    rich: schema.richText(),
+    list: schema.movableList(),
+    tags: schema.orSet(),
+    cards: record(map({ title: text(), votes: schema.counter(), x: lwwRegister() })),
+  });
+  for (let seed = 1; seed <= depth(6); seed++) {
+    using world = new Pages();
+    const random = seededRandom(seed);
+    const below = (count) => Math.floor(random.float() * count);
+    const server = await served(world, { content: mixed, authorize });
+    server.host.clock.wall = () => world.now;
+    await server.do(async () => new Histories(server.host, server.documents, {}, seed % 2 === 0));
+    const pages = [];
+    for (const token of ["reader", "a", "b", "c"]) {
+      const document = createDocument(mixed, { unsafeReplicaId: token, history: token === "a" });
+      pages.push(await visit(world, token, false, { content: document }));
+    }
+    const [reader, ...writers] = pages;
+    const edits = [
+      ({ rich }) => rich.insert(below(rich.length + 1), "abc"),
+      ({ rich }) => rich.length > 0 && rich.remove(below(rich.length), 1),
+      ({ rich }) => rich.length > 0 && rich.format(below(rich.length), 1, { link: `${below(9)}` }),
+      ({ list }) => (list.length > 2 ? list.set(below(list.length), below(9)) : list.insert(0, below(9))),
+      ({ tags }) => (below(2) ? tags.add(below(3)) : tags.delete(below(3))),
+      ({ cards }) => cards.at(`${below(3)}`).title.insert(0, "t"),
+      ({ cards }) => cards.at(`${below(3)}`).votes.add(1),
+      ({ cards }) => cards.at(`${below(3)}`).x.set(below(9)),
+      ({ cards }) => cards.delete(`${below(3)}`),
+    ];
+    for (let step = 0; step < 80; step++) {
+      const writer = writers[below(3)];
+      for (let left = 1 + below(3); left > 0; left--)
+        writer.do(({ root }) => edits[below(edits.length)](root));
+      if (below(8) === 0) writer.setOffline(below(2) === 0);
+      await world.runFor([0.5, 20, 1_000][below(3)]);
+      t.deepEqual([reader.content.pendingBytes, reader.room.status.error], [0, undefined], `seed ${seed}`);
+    }
+    for (const writer of writers) writer.setOffline(false);
+    await world.runFor(60_000);
+    for (const writer of writers) t.deepEqual(reader.content.value(), writer.content.value(), `seed ${seed}`);
+  }
 });
