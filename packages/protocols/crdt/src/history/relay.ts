@@ -1,7 +1,7 @@
-import { isSingle, missingAt } from "../document/exchange/outgoing.ts";
+import { mayOverwrite, missingAt } from "../document/exchange/outgoing.ts";
 import { FORMAT, isStored } from "../document/formats/head.ts";
 import { decodeUpdate, encodeUpdate } from "../document/formats/update.ts";
-import { countOf, type Run } from "../document/history/history.ts";
+import { countOf } from "../document/history/history.ts";
 import type { DocumentVersion } from "../document/version.ts";
 import { type Content, stateOf, type VersionOf } from "./content.ts";
 
@@ -29,17 +29,4 @@ export function rewriteUpdate<C extends Content>(
     }
   }
   return content.updateSince(before as never);
-}
-
-/** Whether a change of lattices may remove what an earlier one has written. */
-function mayOverwrite(runs: readonly Run[]): boolean {
-  if (!runs.every(isSingle)) return true;
-  const written = new Set<string>();
-  for (const { delta } of runs) {
-    if (delta === undefined) continue;
-    const keys = delta.deltas.map(([entry]) => entry.key);
-    if (written.size > 0 && (delta.removesKey || keys.some((key) => written.has(key)))) return true;
-    for (const key of keys) written.add(key);
-  }
-  return false;
 }

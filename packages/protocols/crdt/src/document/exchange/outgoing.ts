@@ -15,6 +15,22 @@ const EVENTS_PER_CHANGE = 8;
 
 export const isSingle = ({ part, delta }: Run): boolean => part !== undefined || delta?.isResult === false;
 
+/** False if the runs have their single changes, and none can remove what another has written. Their result would be no shorter. */
+export function mayOverwrite(runs: readonly Run[]): boolean {
+  const written = new Set<string>();
+  let removesKey = false;
+  for (const run of runs) {
+    if (!isSingle(run)) return true;
+    if (run.delta === undefined) continue;
+    const keys = run.delta.deltas.map(([entry]) => entry.key);
+    // The runs of several writers are not in the order of their causes.
+    removesKey ||= run.delta.removesKey;
+    if (written.size > 0 && (removesKey || keys.some((key) => written.has(key)))) return true;
+    for (const key of keys) written.add(key);
+  }
+  return false;
+}
+
 /**
  * Encodes a replica's own operations from `from` on. `news` has the operations by other replicas on which they may depend: all
  * that have arrived since the last such update.
@@ -78,7 +94,7 @@ function operationsFrom({ history, epoch }: Decoded, firsts: Version, causes: Ve
 function encoded(replica: Replica, update: Outline, keepsChanges: boolean, summary?: Summary): Uint8Array {
   const { contents, history } = replica;
   const changes = update.sections.flatMap(({ runs }) => runs.filter(({ part }) => part === undefined));
-  if ((keepsChanges || changes.length < 2) && changes.every(isSingle)) return encodeUpdate(replica, update);
+  if (keepsChanges ? changes.every(isSingle) : !mayOverwrite(changes)) return encodeUpdate(replica, update);
   const { context } = contents.top;
   const count = countOf(changes);
   const isFew = count <= CHANGES_MIN || EVENTS_PER_CHANGE * count <= context.size;
