@@ -12,6 +12,7 @@ import type { Reader } from "../../bytes/reader.ts";
 import { Writer } from "../../bytes/writer.ts";
 import { CorruptBytesError, InvalidUpdateError } from "../../errors.ts";
 import { Delta, eventsOf } from "../../kernel/causal.ts";
+import { DotColumns } from "../../kernel/dot-columns.ts";
 import type { Causal } from "../../kernel/dot-store.ts";
 import { compareDots, readDot, writeDot } from "../../kernel/dots.ts";
 import { type Entry, isBefore, isSamePlace } from "../entries/entry.ts";
@@ -23,12 +24,12 @@ import { CHANGE, REMOVAL } from "./update.ts";
 
 /** The events are the dots of the store and the listed ones. */
 const MORE = 0;
-const ALL = 1;
 /** The same as MORE, for the bounds of a sweep. */
-const SWEEP = 2;
-const SWEEP_OF_KEY = 3;
+const SWEEP = 1;
+const SWEEP_OF_KEY = 2;
 const KINDS = 4;
 const LEVELS = 4;
+const EVENTS_UNCHECKED = 64;
 
 /** Approximate memory overhead for each part that a change affects. */
 const KEPT_BYTES = 32;
@@ -69,12 +70,16 @@ function writeDelta(writer: Writer, { shape }: Entry, delta: Causal<unknown>): v
     writer.uint(MORE);
     return;
   }
-  const events = Array.isArray(all) ? (all as readonly Dot[]) : [...all];
+  let events = Array.isArray(all) ? (all as readonly Dot[]) : [...all];
   let written = 0;
   for (const { id, counter } of dots.dots(delta.store))
     written += events[written]?.counter === counter && events[written]!.id === id ? 1 : Number.NaN;
-  const kind = isSweep ? (delta.isOfKey ? SWEEP_OF_KEY : SWEEP) : written >= 0 ? MORE : ALL;
-  written ||= 0;
+  // The bytes must not depend on the order in which a set has got its elements.
+  if (Number.isNaN(written)) {
+    const stored = new DotColumns(dots.dots(delta.store));
+    [events, written] = [events.filter((event) => !stored.hasAny([event])), 0];
+  }
+  const kind = isSweep ? (delta.isOfKey ? SWEEP_OF_KEY : SWEEP) : MORE;
   writer.uint(KINDS * (events.length - written) + kind);
   for (; written < events.length; written++) writeDot(writer, events[written]!);
 }
@@ -131,15 +136,14 @@ function readDelta(reader: Reader, entry: Entry, store: unknown, isResult: boole
   const dots = entry.shape.dots!;
   const head = reader.uint();
   const kind = head % KINDS;
-  const events = readDots(reader, (head - kind) / KINDS, kind === ALL ? [] : [...dots.dots(store)]);
-  if (kind === MORE) return new Delta(store, events);
-  const delta = kind === ALL ? new Delta(store, events) : new Sweep(store, events, kind === SWEEP_OF_KEY);
+  const events = readDots(reader, (head - kind) / KINDS, [...dots.dots(store)]);
+  const delta = kind === MORE ? new Delta(store, events) : new Sweep(store, events, kind === SWEEP_OF_KEY);
+  // Events with too many gaps would fail in the commit.
+  if (kind === MORE && events.length > EVENTS_UNCHECKED) contextOf(delta);
   const isValid =
-    kind === ALL
-      ? dots.isIn(store, contextOf(delta))
-      : kind === SWEEP
-        ? isResult && dots.joinFew !== undefined
-        : entry.name === 0 && dots.isBottom(store);
+    kind === SWEEP
+      ? isResult && dots.joinFew !== undefined
+      : kind === MORE || (kind === SWEEP_OF_KEY && entry.name === 0 && dots.isBottom(store));
   if (!isValid) throw new CorruptBytesError("an entry does not fit the events of its change");
   return delta;
 }
