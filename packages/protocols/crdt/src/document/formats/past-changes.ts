@@ -45,8 +45,8 @@ export function checkHistory({ root, lattices }: Contents, base: Base, sections:
   const { lattices: again } = new Reading(root, base.lattices);
   const changes: Change[] = [];
   for (const { replica, runs } of sections)
-    for (const { part, from, delta } of runs) {
-      if (part !== undefined || from < (base.seen.get(replica) ?? 0)) continue;
+    for (const { part, from, size, delta } of runs) {
+      if (part !== undefined || from + size <= (base.seen.get(replica) ?? 0)) continue;
       if (delta === undefined) return;
       changes.push(delta.within(again.top));
     }
