@@ -46,7 +46,7 @@ export function includeLattices(): void {
   listOrders.provided = orderEvents;
   markShape.provided = shapeOf(presence);
   latticePlugin.provided = {
-    lattices: (shape) => new Lattices(shape),
+    lattices: (shape, top) => new Lattices(shape, top),
     writeChange,
     readChange,
     bytesOf,

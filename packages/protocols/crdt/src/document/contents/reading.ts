@@ -18,7 +18,7 @@ import { shapeOf } from "../schema/shape.ts";
 /** The content of a document at the current or an earlier version. */
 export class Reading<Part extends ReadablePart> {
   readonly top: Entry;
-  readonly lattices: AnyLattices;
+  lattices: AnyLattices;
   /** Read `sequences` instead. The load of a document with packed keys replaces this map. */
   listed: Map<string, Part> = new Map();
   /** Entries with texts and lists that are not yet in `listed`, which needs their keys. Writing does not. */
@@ -31,6 +31,12 @@ export class Reading<Part extends ReadablePart> {
     this.top = this.lattices.top;
     if (lattices !== undefined)
       this.lattices.merge(latticePlugin.required.decodeState(lattices, this.lattices));
+  }
+
+  /** Call this before receiving bytes: the program may have loaded its first lattice type after it has created the document. */
+  includeLattices(): void {
+    if (this.lattices instanceof NoLattices && latticePlugin.provided)
+      this.lattices = latticePlugin.provided.lattices(this.top.shape, this.top);
   }
 
   get root(): Schema {

@@ -23,7 +23,7 @@ export class Entry implements Causal<unknown> {
   /** The field name or record key; 0 for the presence mark of the record key above. */
   readonly name: string | 0;
   shape: Shape;
-  readonly context: MutableCausalContext;
+  context: MutableCausalContext;
   /** The dot store of a lattice; undefined if it is empty. */
   store: unknown = undefined;
   /** The changes of the current transaction. */

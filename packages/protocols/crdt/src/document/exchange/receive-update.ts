@@ -33,6 +33,7 @@ function rebuilt(schema: Schema, options: OpenOptions, raw: RawData, depth: numb
 /** Applies an update or a document. Returns the number of new operations, or -1 if the update is buffered. */
 export function receiveUpdate(state: DocumentState, bytes: Uint8Array, depth = 0): number {
   const { contents, options } = state;
+  contents.includeLattices();
   const raw = readRaw(bytes, options.compression);
   // Its changes from before history was discarded are rebased there, and invalid bytes change nothing here.
   const whole = raw && encodeDocument(rebuilt(contents.root, options, raw, depth), { history: true });

@@ -18,7 +18,7 @@ import type { resultOf } from "./result.ts";
 /** The code that documents need for flags, counters, registers, sets, trees, and the presence marks of record keys. */
 export interface LatticePlugin {
   /** Creates the lattices of an empty document. */
-  lattices(shape: Shape): AnyLattices;
+  lattices(shape: Shape, top?: Entry): AnyLattices;
   readonly writeChange: typeof writeChange;
   readonly readChange: typeof readChange;
   readonly bytesOf: typeof bytesOf;

@@ -40,8 +40,14 @@ export class Lattices {
   /** Counts the changes that left a part empty. `dropRemovedKeys` restarts it below zero, by the work that it has done. */
   emptied = 0;
 
-  constructor(shape: Shape) {
-    this.top = new Entry(undefined, "", shape, this.#context);
+  /** `top` is the root of a document that had no lattices so far. It consists of maps, texts and lists. */
+  constructor(shape: Shape, top?: Entry) {
+    const share = (entry: Entry): void => {
+      entry.context = this.#context;
+      for (const field of entry.fields ?? []) if (field) share(field);
+    };
+    this.top = top ?? new Entry(undefined, "", shape, this.#context);
+    share(this.top);
   }
 
   /** Applies the changes of one update, or of a history. Adds the entries that may have changed to `touched`. */

@@ -36,7 +36,7 @@ test("a program without lattices writes the same bytes as one with them, and rea
   there.apply(beside.updateSince(there.version()));
   alone.apply(there.updateSince(alone.version()));
   t.deepEqual(alone.value(), there.value());
-  // Parts of other types are skipped and forwarded to replicas that know them.
+  // A document from before the import keeps the parts of these types, too.
   const newer = schema.map({
     title: schema.text(),
     body: schema.text(),
