@@ -189,17 +189,16 @@ export function checkedHistory({ epoch, sections, parts }: Stored, bytesMax: num
   const history = historyOf(epoch, sections, bytesMax);
   let listed = 0;
   for (const [replica, runs] of history.runs) {
-    /** The next expected sequence number in each part whose operations by this replica have only partly been listed. */
-    const begun = new Map<string, number>();
+    const nexts = new Map<string, number>();
     for (const { part, seq, size } of runs) {
       if (part === undefined) continue;
-      const next = begun.size > 0 ? (begun.get(part) ?? 0) : 0;
-      if (next !== seq) throw new InvalidUpdateError("its operations are not consecutive");
-      if (next > 0) begun.delete(part);
-      if (parts[+part]!.next(replica) === seq + size) listed++;
-      else begun.set(part, seq + size);
+      if ((nexts.get(part) ?? 0) !== seq) throw new InvalidUpdateError("its operations are not consecutive");
+      nexts.set(part, seq + size);
     }
-    if (begun.size > 0) throw new InvalidUpdateError("its history does not match a text or list");
+    for (const [key, next] of nexts)
+      if (parts[+key]!.next(replica) !== next)
+        throw new InvalidUpdateError("its history does not match a text or list");
+    listed += nexts.size;
   }
   for (const part of parts) listed -= part.writers - (part.next(BASE) > 0 ? 1 : 0);
   if (listed !== 0) throw new InvalidUpdateError("its history lacks writers of its texts and lists");
