@@ -121,7 +121,16 @@ function readBody(outer: Reader, isDocument: boolean, compression: Compression |
 }
 
 /** A guess for the values of a custom codec that the program lacks: most write a length and that many bytes. */
-const asBlock: Codec<unknown> = { write() {}, read: (reader) => reader.block() };
+const asBlock: Codec<unknown> = {
+  write() {},
+  read(reader) {
+    try {
+      return reader.block();
+    } catch (cause) {
+      throw new UnknownPartError("a field with a custom codec", { cause });
+    }
+  },
+};
 
 /** A part, and how its writer has stored the values. */
 export interface Place {
