@@ -24,8 +24,23 @@ export function altered(bytes: Uint8Array, changes: readonly Mutation[]): Uint8A
 /** Changes some bytes and corrects the checksum, as a malicious peer would. */
 export function resealed(bytes: Uint8Array, changes: readonly Mutation[]): Uint8Array {
   const writer = new Writer();
-  if (bytes[1] === 7) {
-    // Bytes with lengths contain other bytes with a checksum of their own.
+  const isOfDocument = bytes[0] === 0xc7 || bytes[0] === 0xc9;
+  if (isOfDocument && bytes[1] === 6) {
+    // A raw document of 1.2.0 is a file and its updates, each with a checksum of its own.
+    const reader = Reader.sealed(bytes);
+    writer.raw(reader.raw(3));
+    const inner = [reader.block(), ...Array.from({ length: reader.count() }, () => reader.block())];
+    for (const [number, one] of inner.entries()) {
+      writer.block(
+        resealed(
+          one,
+          changes.filter(([at]) => at % inner.length === number),
+        ),
+      );
+      if (number === 0) writer.uint(inner.length - 1);
+    }
+  } else if (bytes[1] === 7) {
+    // The format 7 of 1.2.0 contains other bytes with a checksum of their own.
     const reader = Reader.sealed(bytes);
     writer.raw(reader.raw(2));
     const inner = reader.block();

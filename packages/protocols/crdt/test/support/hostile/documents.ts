@@ -10,7 +10,7 @@ import {
 } from "../crdt-exact-ids.ts";
 import { type Everything, everything, fill } from "../everything.ts";
 import { resealed } from "../mutations.ts";
-import { hold, sameBytes, type Target, wholeOrNot } from "./target.ts";
+import { accepted, hold, sameBytes, type Target, wholeOrNot } from "./target.ts";
 
 function change({ root }: Everything): void {
   root.title.remove(0, 3);
@@ -35,13 +35,13 @@ const base: DocumentOptions = { replica: "bob", elementsMax: 10_000 };
 function works(document: Everything, options: DocumentOptions, history: boolean): void {
   fill(document);
   const bytes = document.encode({ history });
-  const again = decodeDocument(everything, bytes, options);
+  const again = accepted(() => decodeDocument(everything, bytes, options));
   hold(sameBytes(again.encode({ history }), bytes), "it is not written as it was read");
   hold(JSON.stringify(again.value()) === JSON.stringify(document.value()), "it is stored as something else");
   const other = createDocument(everything, { replica: "other", history: options.history ?? false });
   const version = { ...document.version(), seen: new Map<string, number>() };
   if (version.epoch > 0) return;
-  other.apply(document.updateSince(version));
+  accepted(() => other.apply(document.updateSince(version)));
   hold(JSON.stringify(other.value()) === JSON.stringify(document.value()), "another reads something else");
 }
 
@@ -90,15 +90,15 @@ function storedTarget(name: string, source: Everything, options: DocumentOptions
   };
 }
 
-/** A short update for a replica that knows its writer. */
+/** A taken update for a replica that knows its writer. */
 function shortTarget(): Target {
-  const ann = createDocument(everything, { replica: "ann of a long name", shortUpdates: true });
+  const ann = createDocument(everything, { replica: "ann of a long name" });
   const bob = createDocument(everything, base);
   fill(ann);
   bob.apply(ann.takeUpdate()!);
   fill(ann);
   change(ann);
-  return updateTarget("a short update", ann.takeUpdate()!, bob.encode(), base);
+  return updateTarget("an update with digests", ann.takeUpdate()!, bob.encode(), base);
 }
 
 function updateTargets(): Target[] {
@@ -171,17 +171,11 @@ function olderTargets(): Target[] {
   const ann = createDocument(everything, { replica: "ann" });
   fill(ann);
   const phone = make();
-  phone.apply(ann.updateSince(phone.version()));
-  // After an update had to wait, it is requested again with lengths.
-  const told = ann.updateSince({ ...phone.version() });
-  const lengths = ann.updateSince(phone.version());
-  phone.apply(lengths);
+  const update = ann.updateSince(phone.version());
+  phone.apply(update);
   const targets: [string, Uint8Array][] = [
-    ["what an older program lacks", told],
-    ["the same with lengths", lengths],
-    ["a whole one with lengths", ann.encode()],
-    ["one as it came", phone.encode()],
-    ["an update as it came", phone.updateSince(make().version())],
+    ["what an older program lacks", update],
+    ["a whole one for an older program", ann.encode()],
   ];
   return targets.map(([name, bytes]) => ({
     name: `document, ${name}`,

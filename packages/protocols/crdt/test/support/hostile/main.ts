@@ -1,11 +1,15 @@
 // The long form of hostile.cases.ts: `npm run nx -- run crdt:fuzz`, optionally with arguments [RUNS] [SEED]
 // [PART OF A NAME].
 import { isMainThread, parentPort, Worker, workerData } from "node:worker_threads";
-import { attack, type Counts } from "./target.ts";
+import { formats } from "./formats.ts";
+import { attack, type Counts, hold } from "./target.ts";
 import { targets } from "./targets.ts";
 
 /** A target without progress for this long counts as hanging. */
 const silenceMs = 60_000;
+
+/** A single input that takes more time than this counts as broken. */
+const INPUT_MS_MAX = 2_000;
 
 interface Plan {
   readonly runs: number;
@@ -20,14 +24,20 @@ interface News {
   readonly broken?: string;
 }
 
+const cpuMs = (): number => process.threadCpuUsage().user / 1_000;
+
 async function work({ runs, seed, part }: Plan): Promise<void> {
-  const chosen = targets.filter(({ name }) => name.includes(part));
+  const chosen = [...targets, ...formats].filter(({ name }) => name.includes(part));
   const each = Math.ceil(runs / chosen.length);
   const tell = (news: News): void => parentPort!.postMessage(news);
   for (const target of chosen) {
     let tried = 0;
+    let beganMs = cpuMs();
     try {
       const counts = await attack(target, each, seed, (now) => {
+        const tookMs = cpuMs() - beganMs;
+        beganMs += tookMs;
+        hold(tookMs <= INPUT_MS_MAX, `an input took ${tookMs} ms`);
         if (++tried % 100 === 0) tell({ target: target.name, counts: now, ended: false });
       });
       tell({ target: target.name, counts, ended: true });

@@ -177,7 +177,7 @@ export const kinds: readonly Kind[] = [
 
 /** An update that identifies its writer by a digest, for a replica that knows the writer. */
 function shortUpdate(): Target {
-  const writer = createText({ replica: "a writer of a long name", shortUpdates: true });
+  const writer = createText({ replica: "a writer of a long name" });
   writer.insert(0, "known");
   writer.takeUpdate();
   const before = writer.encode({ history: true });

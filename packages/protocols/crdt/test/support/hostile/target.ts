@@ -34,6 +34,15 @@ export function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
   return Buffer.compare(a, b) === 0;
 }
 
+/** Runs a call on bytes that a replica has written itself. A refusal is then a fault. */
+export function accepted<T>(call: () => T): T {
+  try {
+    return call();
+  } catch (cause) {
+    throw new Broken(`what was accepted is refused later: ${cause}`, { cause });
+  }
+}
+
 /** Runs a change that must happen completely or not at all; `read` returns the state as bytes. */
 export function wholeOrNot(read: () => Uint8Array, change: () => void): void {
   const before = read();
