@@ -55,7 +55,7 @@ async function coterie(): Promise<Open> {
       read: () => Object.keys(document.value()),
       listen: (listener) => void document.onChange(listener),
       apply: (update) => void document.apply(update),
-      encode: () => document.encode({ compact: true }),
+      encode: () => document.encode(),
     };
   };
 }

@@ -57,7 +57,7 @@ async function coterie(): Promise<EntriesDriver> {
     encode: () => document.encode(),
     read: () => Object.keys(document.value()).length,
   });
-  const options = { shortUpdates: true, partsMax: 1 << 20 };
+  const options = { partsMax: 1 << 20 };
   return {
     create: (replica) => wrap(createDocument(shape, { replica, ...options })),
     load: (bytes, replica) => wrap(decodeDocument(shape, bytes, { replica, ...options })),

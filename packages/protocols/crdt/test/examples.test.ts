@@ -10,8 +10,8 @@ const folder = join(import.meta.dirname, "../examples");
 const says: Readonly<Record<string, string>> = {
   "notes.ts": `text title
 text items.pack.what
-record items
 orSet tags
+record items
 enableWinsFlag items.pack.done
 {}
 { title: ' to Rome', tags: [], visits: 0, items: {} }

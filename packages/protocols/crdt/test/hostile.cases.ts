@@ -36,7 +36,7 @@ test("a document whose history does not match its content is rejected", (t) => {
   const source = createDocument(shape, { replica: "a", history: true });
   source.root.votes.add(3);
   const bytes = source.encode({ history: true });
-  let refused = 0;
+  const refused: number[] = [];
   for (let at = 0; at < bytes.length - 4; at++) {
     try {
       const document = decodeDocument(shape, resealed(bytes, [[at, 8, "set"]]), {
@@ -46,11 +46,11 @@ test("a document whose history does not match its content is rejected", (t) => {
       t.deepEqual(document.at(document.version()), document.value());
     } catch (error) {
       if (!(error instanceof CrdtError)) throw error;
-      if (error.message.includes("does not match its content")) refused++;
+      if (error.message.includes("does not match its content")) refused.push(bytes[at]!);
     }
   }
-  // The value is encoded once in the state and once in the change.
-  t.is(refused, 2);
+  // The value is encoded once in the state and once in the change, as twice its amount. Both also have their own ids and paths.
+  t.is(refused.filter((byte) => byte === 6).length, 2);
 });
 
 const set = orSet(text);

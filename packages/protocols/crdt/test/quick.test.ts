@@ -24,6 +24,7 @@ import "./document/exchange/mixed-updates.cases.ts";
 import "./list/movable-list.cases.ts";
 import "./tree/movable-tree.cases.ts";
 import "./tree/tree-order.cases.ts";
+import "./document/exchange/older-programs.cases.ts";
 import "./sequence/open-edits.cases.ts";
 import "./refusals.cases.ts";
 import "./text/rich-text.cases.ts";

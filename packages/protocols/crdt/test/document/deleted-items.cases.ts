@@ -5,7 +5,7 @@ import * as fc from "fast-check";
 import { decodedPart, type SequencePart } from "../../src/document/contents/sequences.ts";
 import { DocumentReplica } from "../../src/document/document-replica.ts";
 import { DeletedParts } from "../../src/document/formats/deleted-parts.ts";
-import { createDocument, type Document, decodeDocument, schema } from "../../src/index.ts";
+import { createDocument, type Document, decodeDocument, Reader, schema, Writer } from "../../src/index.ts";
 import { resealed } from "../support/mutations.ts";
 
 const { map, record, text, richText, list, movableList } = schema;
@@ -39,7 +39,7 @@ function aged(history = false, forgets = false): [Board, Board] {
   return [editor, author];
 }
 
-const formats = [{}, { compact: true }, { history: true }];
+const formats = [{}, { history: true }];
 
 test("deleted items stay encoded through opening, events, undo and encode", (t) => {
   for (const [history, forgets] of [
@@ -48,31 +48,29 @@ test("deleted items stay encoded through opening, events, undo and encode", (t) 
     [false, true],
   ] as const) {
     const [source] = aged(history, forgets);
-    for (const format of history ? [{ history }] : formats.slice(0, 2)) {
-      const bytes = Buffer.from(source.encode(format));
-      const copy = history
-        ? decodeDocument(board, bytes, { replica: "c", history })
-        : createDocument(board, { replica: "c" });
-      let changes = 0;
-      copy.onChange((event) => {
-        changes += event.changes.length;
-      });
-      if (!history) copy.apply(bytes);
-      bytes.fill(0);
-      t.deepEqual(copy.value(), source.value());
-      for (const other of formats) t.is(Buffer.compare(copy.encode(other), source.encode(other)), 0);
-      const undo = copy.trackUndo();
-      copy.root.at("kept").title.insert(0, "a");
-      undo.undo();
-      t.true(changes >= 2);
-      t.is(undecoded(copy), 4);
-    }
+    const bytes = Buffer.from(source.encode({ history }));
+    const copy = history
+      ? decodeDocument(board, bytes, { replica: "c", history })
+      : createDocument(board, { replica: "c" });
+    let changes = 0;
+    copy.onChange((event) => {
+      changes += event.changes.length;
+    });
+    if (!history) copy.apply(bytes);
+    bytes.fill(0);
+    t.deepEqual(copy.value(), source.value());
+    for (const other of formats) t.is(Buffer.compare(copy.encode(other), source.encode(other)), 0);
+    const undo = copy.trackUndo();
+    copy.root.at("kept").title.insert(0, "a");
+    undo.undo();
+    t.true(changes >= 2);
+    t.is(undecoded(copy), 4);
   }
 });
 
 test("deleted items take late edits, which stay visible after opening", (t) => {
   const [source, late] = aged();
-  const copy = decodeDocument(board, source.encode({ compact: true }), { replica: "c" });
+  const copy = decodeDocument(board, source.encode(), { replica: "c" });
   write(late, "gone", "late", 2);
   for (const one of [source, copy]) one.apply(late.updateSince(one.version()));
   t.deepEqual(copy.encode(), source.encode());
@@ -107,6 +105,21 @@ function deletedAfter(edits: readonly (readonly [number, number, number])[], his
   return last;
 }
 
+/** Reads a text or list in its own format as a part of a document, in which its body has a length. */
+function lazily(deleted: DeletedParts, { entry }: SequencePart, bytes: Uint8Array): SequencePart | undefined {
+  const [reader, writer] = [new Reader(bytes, 2, bytes.length - 4), new Writer()];
+  try {
+    writer.raw(reader.raw(2));
+    const count = reader.count();
+    writer.uint(count);
+    for (let left = count; left > 0; left--) writer.id(reader.id());
+  } catch {
+    return undefined;
+  }
+  writer.block(reader.raw(reader.left));
+  return deleted.read(entry, new Reader(writer.bytes()));
+}
+
 test("deleted items stay encoded only if the decoder accepts them and finds them empty", async (t) => {
   const edits = fc.array(fc.tuple(fc.nat(2), fc.nat(7), fc.nat(20)), { minLength: 3, maxLength: 12 });
   const offsets = [1, -1, 2, -2, 4, -4];
@@ -121,7 +134,7 @@ test("deleted items stay encoded only if the decoder accepts them and finds them
         resealed(intact, [[at + 2, byte + offsets[(at + round) % offsets.length]!, "set"]]),
       );
       for (const variant of [intact, ...variants]) {
-        const lazy = deleted.sealed(part.entry, variant);
+        const lazy = lazily(deleted, part, variant);
         counts[lazy === undefined ? "refused" : variant === intact ? "intact" : "altered"]++;
         if (lazy === undefined) continue;
         const { ids, nexts } = lazy.emptied!;

@@ -135,7 +135,7 @@ test("keys with any characters are found again after storing", (t) => {
       inner: record(record(text())),
     }),
   );
-  const document = createDocument(shape, { replica: "a", shortUpdates: true });
+  const document = createDocument(shape, { replica: "a" });
   const other = createDocument(shape, { replica: "b" });
   for (const key of ['x"y', "x\\", "plain", "", "café", "é\n", "0", "__proto__", "\u2028", "😀"]) {
     document.transact((root) => {

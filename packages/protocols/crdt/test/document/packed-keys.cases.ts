@@ -11,7 +11,6 @@ const board = map({
 type Board = Document<typeof board>;
 
 const names = (count: number): string[] => Array.from({ length: count }, (_, at) => `k${at}`);
-const compact = { compact: true };
 const packed = (document: Board): number =>
   DocumentReplica.stateOf(document as unknown as DocumentReplica).contents.packing?.count ?? 0;
 
@@ -26,24 +25,22 @@ function written(): Board {
   return ann;
 }
 
-test("reading, listening, tracking undo and a compact encode unpack no key", (t) => {
+test("reading, listening, tracking undo and encoding unpack no key", (t) => {
   const ann = written();
-  const bytes = Buffer.from(ann.encode(compact));
+  const bytes = Buffer.from(ann.encode());
   const bob = decodeDocument(board, bytes, { replica: "bob" });
   bytes.fill(0);
   bob.onChange(() => {});
   bob.trackUndo();
   t.deepEqual(bob.value(), ann.value());
   t.deepEqual([bob.root.cards.keys(), bob.root.cells.size], [["a", "b", 'c"'], 32]);
-  t.deepEqual(bob.encode(compact), ann.encode(compact));
-  t.is(packed(bob), 64);
   t.deepEqual(bob.encode(), ann.encode());
-  t.is(packed(bob), 0);
+  t.is(packed(bob), 64);
 });
 
 test("a local or remote change unpacks only its keys", (t) => {
   const ann = written();
-  const bob = decodeDocument(board, ann.encode(compact), { replica: "bob" });
+  const bob = decodeDocument(board, ann.encode(), { replica: "bob" });
   bob.root.cards.at("a").title.insert(0, "!");
   ann.apply(bob.takeUpdate()!);
   t.is(packed(bob), 63);
@@ -52,7 +49,7 @@ test("a local or remote change unpacks only its keys", (t) => {
     cards.delete("b");
   });
   bob.apply(ann.takeUpdate()!);
-  t.deepEqual(bob.encode(compact), ann.encode(compact));
+  t.deepEqual(bob.encode(), ann.encode());
   t.is(packed(bob), 61);
 });
 
@@ -60,7 +57,7 @@ test("a tracked value unpacks nothing, and keeps the objects that an edit does n
   const bob = createDocument(board, { replica: "bob" });
   const read = trackValue(bob, (_, next) => next) as () => ReturnType<Board["value"]>;
   read();
-  bob.apply(written().encode(compact));
+  bob.apply(written().encode());
   const before = read();
   t.deepEqual(before, written().value());
   t.is(packed(bob), 64);
@@ -74,7 +71,7 @@ test("the event of a load keeps its texts after later edits", (t) => {
   const bob = createDocument(board, { replica: "bob" });
   const events: Parameters<Parameters<Board["onChange"]>[0]>[0][] = [];
   bob.onChange((event) => void events.push(event));
-  bob.apply(written().encode(compact));
+  bob.apply(written().encode());
   t.is(packed(bob), 64);
   bob.root.cards.at("a").title.insert(0, "!");
   bob.root.cards.delete("b");
@@ -83,7 +80,7 @@ test("the event of a load keeps its texts after later edits", (t) => {
 });
 
 test("the texts of packed keys count towards partsMax", (t) => {
-  const bytes = written().encode(compact);
+  const bytes = written().encode();
   const refusal = { name: "LimitExceededError" };
   t.throws(() => decodeDocument(board, bytes, { replica: "bob", partsMax: 2 }), refusal);
   const bob = decodeDocument(board, bytes, { replica: "bob", partsMax: 3 });
@@ -92,7 +89,7 @@ test("the texts of packed keys count towards partsMax", (t) => {
 });
 
 test("the texts keep the order of the file, whichever key is unpacked first", (t) => {
-  const bytes = written().encode(compact);
+  const bytes = written().encode();
   const orderAfter = (key: string): string[] => {
     const bob = decodeDocument(board, bytes, { replica: "bob" });
     bob.root.cards.at(key).title.toString();
@@ -106,7 +103,7 @@ test("small records and keys with large values are not packed", (t) => {
   const packedOf = (count: number, title: string): number => {
     const ann = createDocument(board, { replica: "ann" });
     for (const key of names(count)) ann.root.cards.add(key).title.insert(0, title);
-    const bob = decodeDocument(board, ann.encode(compact), { replica: "bob" });
+    const bob = decodeDocument(board, ann.encode(), { replica: "bob" });
     t.deepEqual(bob.value(), ann.value());
     return packed(bob);
   };

@@ -29,7 +29,7 @@ function written(): { file: Uint8Array; update: Uint8Array } {
   ann.root.cards.add("zz").title.insert(0, "deleted before the load");
   ann.root.cards.delete("zz");
   ann.takeUpdate();
-  const file = ann.encode({ compact: true });
+  const file = ann.encode();
   ann.root.cards.delete("z");
   ann.root.cells.delete(secret("peer's name"));
   return { file, update: ann.takeUpdate()! };

@@ -72,7 +72,7 @@ test("sizes agree with a full count through merges, undo, loads, resets and disc
         else if (what === "load") {
           const fresh = createDocument(content, { replica: "new" });
           check(t, fresh);
-          fresh.apply(one.encode({ compact: reads }));
+          fresh.apply(one.encode());
           check(t, fresh);
           both[who] = decodeDocument(content, one.encode(), options(members[who]));
           undos[who] = both[who].trackUndo();

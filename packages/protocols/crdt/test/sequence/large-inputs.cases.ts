@@ -15,7 +15,7 @@ test("updates behind a lost one are held once, and reported as one range", (t) =
   t.deepEqual(bob.apply(updates[0]!), {
     applied: 100,
     held: 0,
-    missing: [{ replica: "ann", from: 100, to: 199 }],
+    missing: [{ replica: ann.replica, from: 100, to: 199 }],
   });
   t.deepEqual(bob.apply(updates[100]!), { applied: 100, held: 0, missing: [] });
   t.is(bob.pendingBytes, 0);

@@ -70,10 +70,10 @@ export class DocumentWorld {
   readonly syncs: (readonly [who: number, from: number])[] = [];
   #cards = 0;
 
-  constructor(replicas: number, members = false, history = false, shortUpdates = false) {
-    const ids = Array.from({ length: replicas }, (_, at) => (shortUpdates ? `replica ${at}` : `r${at}`));
+  constructor(replicas: number, members = false, history = false, longIds = false) {
+    const ids = Array.from({ length: replicas }, (_, at) => (longIds ? `replica ${at}` : `r${at}`));
     this.documents = ids.map((replica) =>
-      createDocument(nested, { replica, history, shortUpdates, ...(members ? { members: ids } : {}) }),
+      createDocument(nested, { replica, history, ...(members ? { members: ids } : {}) }),
     );
     this.model = new ThingsModel(replicas);
   }

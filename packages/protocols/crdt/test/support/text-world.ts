@@ -29,9 +29,9 @@ export class TextWorld {
   readonly models: FugueModel[];
   readonly #operations: FugueOperation[][];
 
-  constructor(replicas: number, history: boolean, shortUpdates = false) {
+  constructor(replicas: number, history: boolean) {
     const ids = Array.from({ length: replicas }, (_, i) => `replica-${i}`);
-    this.texts = ids.map((replica) => createText({ replica, history, shortUpdates }));
+    this.texts = ids.map((replica) => createText({ replica, history }));
     this.models = ids.map((replica) => new FugueModel(replica));
     this.#operations = ids.map(() => []);
   }

@@ -30,11 +30,10 @@ test("texts match the model although updates are lost, duplicated and reordered"
   const network = fc.record({
     script: steps(3, 40),
     order: fc.iterator(fc.nat(), { minLength: Number.POSITIVE_INFINITY }),
-    short: fc.boolean(),
   });
   await fc.assert(
-    fc.property(network, ({ script, order, short }) => {
-      const world = new TextWorld(3, true, short);
+    fc.property(network, ({ script, order }) => {
+      const world = new TextWorld(3, true);
       const sent: Uint8Array[] = [];
       for (const step of script) {
         world.run(step);
@@ -299,7 +298,7 @@ test("a decoded text can be edited after its bytes were overwritten", (t) => {
 
 test("a short update identifies its writer by a digest and waits until the writer is known", (t) => {
   const replica = "f47ac10b-58cc-4372-a567-0e02b2c3d479";
-  const text = createText({ replica, shortUpdates: true });
+  const text = createText({ replica });
   const updates = [..."abc"].map((letter, at) => {
     text.insert(at, letter);
     return text.takeUpdate()!;
@@ -315,9 +314,10 @@ test("a short update identifies its writer by a digest and waits until the write
 });
 
 test("two writers whose ids have the same digest are distinguished", (t) => {
-  const [ann, bob] = ["1tj7dqi-1cccn9l", "uic75l-tm90uc"].map((replica) =>
-    createText({ replica, shortUpdates: true }),
-  ) as [Text, Text];
+  const [ann, bob] = ["1tj7dqi-1cccn9l", "uic75l-tm90uc"].map((replica) => createText({ replica })) as [
+    Text,
+    Text,
+  ];
   const reader = createText({ replica: "reader" });
   const send = (from: Text): number => reader.apply(from.takeUpdate()!).held;
   for (const text of [ann, bob]) {

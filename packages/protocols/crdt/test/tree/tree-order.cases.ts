@@ -209,18 +209,17 @@ test("assign sorts siblings by name until the tree or the value asks for an orde
 
 test("trees of earlier releases keep their bytes and their order, and accept places", (t) => {
   const written = writeUnorderedTrees(crdt);
-  // The document is now wrapped with its lengths and kinds.
-  written.document = Buffer.from(new Reader(Buffer.from(written.document, "base64"), 2).block()).toString(
-    "base64",
-  );
   const releases = JSON.parse(readFileSync(new URL("../stored/trees.json", import.meta.url), "utf8"));
-  for (const stored of Object.values(releases)) t.deepEqual(stored, written);
+  const open = (stored: string) =>
+    decodeDocument(schema.map({ tree: schema.movableTree() }), Buffer.from(stored, "base64"), {
+      replica: "new",
+    });
+  for (const stored of Object.values<typeof written>(releases)) {
+    const document = Buffer.from(open(stored.document).encode()).toString("base64");
+    t.deepEqual({ ...stored, document }, written);
+  }
   const state = decode(tree, Buffer.from(written.tree, "base64"));
-  const { root } = decodeDocument(
-    schema.map({ tree: schema.movableTree() }),
-    Buffer.from(written.document, "base64"),
-    { replica: "new" },
-  );
+  const { root } = open(written.document);
   tree.move(state, "new", "x", "", { index: 2 }, 99);
   root.tree.move("x", "", { index: 2 });
   t.deepEqual([order(state), root.tree.children().join(""), tree.time(state)], ["Zaxbcé", "Zaxbcé", 99]);

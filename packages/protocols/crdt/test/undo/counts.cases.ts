@@ -5,7 +5,7 @@ import { Reader } from "../../src/bytes/reader.ts";
 import { Writer } from "../../src/bytes/writer.ts";
 import { DocumentReplica } from "../../src/document/document-replica.ts";
 import { counterDots } from "../../src/document/leaves/counter-store.ts";
-import { causalCounter, createDocument, decodeDocument, integer, schema } from "../../src/index.ts";
+import { causalCounter, createDocument, decodeDocument, integer, schema } from "../support/crdt-exact-ids.ts";
 
 const { record, removeWinsRecord, listOf, counter } = schema;
 

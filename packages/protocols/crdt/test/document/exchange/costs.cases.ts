@@ -31,11 +31,10 @@ function filled() {
   return ann;
 }
 
-test("compact documents, drags and keystrokes are small", (t) => {
+test("documents, drags and keystrokes are small", (t) => {
   const ann = filled();
-  const source = documentSource(ann);
-  const size = () => source.take({ compact: true }).length;
-  t.true(ann.encode({ compact: true }).length < 65 * CARDS);
+  const size = () => ann.takeUpdate().length;
+  t.true(ann.encode().length < 65 * CARDS);
   size();
   const card = ann.root.cards.at(uuid(7));
   ann.transact(() => [card.x.set(500), card.y.set(600)]);
@@ -47,14 +46,13 @@ test("compact documents, drags and keystrokes are small", (t) => {
 });
 
 test("new texts reach a replica without an engine on either side", (t) => {
-  for (const compact of [false, true]) {
-    const [ann, bob, cy] = [filled(), listened("bob"), listened("cy")];
-    bob.apply(ann.encode({ compact }));
-    cy.apply(documentSource(ann).take({ compact }));
-    for (const one of [ann, bob, cy]) {
-      t.deepEqual(one.value(), ann.value());
-      t.false([...DocumentReplica.stateOf(one).contents.sequences.values()].some(({ isOpen }) => isOpen));
-    }
+  const [ann, bob, cy, dan] = [filled(), listened("bob"), listened("cy"), listened("dan")];
+  bob.apply(ann.encode());
+  cy.apply(ann.takeUpdate());
+  dan.apply(ann.updateSince(dan.version()));
+  for (const one of [ann, bob, cy, dan]) {
+    t.deepEqual(one.value(), ann.value());
+    t.false([...DocumentReplica.stateOf(one).contents.sequences.values()].some(({ isOpen }) => isOpen));
   }
 });
 
@@ -86,7 +84,7 @@ test("after history is discarded, a stored text is read without a replay, and ca
     title.update(next);
     const part = DocumentReplica.stateOf(ann).contents.sequences.get(`["cards","${uuid(7)}","title"]`);
     t.is(loadUnopened(part.encode({}), limitsOf({ replica: "bob", elementsMax: 100 }))?.text, next);
-    const bob = decodeDocument(board, ann.encode({ compact: true }), { replica: `bob ${next}` });
+    const bob = decodeDocument(board, ann.encode(), { replica: `bob ${next}` });
     t.deepEqual(bob.encode(), ann.encode());
     bob.root.cards.at(uuid(7)).title.insert(0, "!");
     ann.apply(bob.takeUpdate());

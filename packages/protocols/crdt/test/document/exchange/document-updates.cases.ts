@@ -27,8 +27,8 @@ test("documents converge although updates are lost, duplicated and reordered", a
       documentSteps(3, 40),
       fc.array(delivery, { maxLength: 60 }),
       fc.boolean(),
-      (script, deliveries, short) => {
-        const world = new DocumentWorld(3, false, false, short);
+      (script, deliveries, longIds) => {
+        const world = new DocumentWorld(3, false, false, longIds);
         const flying: { readonly to: number; readonly bytes: Uint8Array }[] = [];
         for (const [at, step] of script.entries()) {
           if (step.what !== "sync") world.run(step);
@@ -315,25 +315,19 @@ test("removed texts and lists do not count towards partsMax, neither locally nor
   for (const document of [bob!, late, opened]) t.deepEqual(document.value(), ann!.value());
 });
 
-test("a short update has the same effect as a long one in all parts, and does not grow with long ids", (t) => {
-  const id = "f47ac10b-58cc-4372-a567-0e02b2c3d479";
-  const [long, short] = [false, true].map((shortUpdates) =>
-    createDocument(everything, { replica: id, shortUpdates }),
-  ) as [Document<typeof everything>, Document<typeof everything>];
-  const [one, other] = ["one", "other"].map((replica) => createDocument(everything, { replica })) as [
-    Document<typeof everything>,
-    Document<typeof everything>,
-  ];
+test("a taken update has the same effect as a requested one in all parts, and does not grow with long ids", (t) => {
+  const [short, one, other] = ["f47ac10b-58cc-4372-a567-0e02b2c3d479", "one", "other"].map((replica) =>
+    createDocument(everything, { replica }),
+  ) as [Document<typeof everything>, Document<typeof everything>, Document<typeof everything>];
   for (let round = 0; round < 3; round++) {
-    for (const document of [long, short]) fill(document);
-    one.apply(long.takeUpdate()!);
+    fill(short);
+    one.apply(short.updateSince(one.version()));
     other.apply(short.takeUpdate()!);
     t.deepEqual(other.encode(), one.encode());
   }
-  for (const document of [long, short]) document.root.title.insert(0, "x");
-  t.true(long.takeUpdate()!.length > 100);
+  short.root.title.insert(0, "x");
   const update = short.takeUpdate()!;
-  t.true(update.length < 50);
+  t.true(update.length < 36);
   const late = createDocument(everything, { replica: "late" });
   t.is(late.apply(update).held, 1, "no replica with this digest is known");
   late.apply(short.updateSince(late.version()));

@@ -15,7 +15,8 @@ function typed() {
   }
   ann.root.body.remove(0, 1);
   ann.root.body.insert(0, "A");
-  return { reader, state: DocumentReplica.stateOf(reader), update: decodeUpdate(ann.takeUpdate()) };
+  const state = DocumentReplica.stateOf(reader);
+  return { reader, state, update: decodeUpdate(ann.takeUpdate(), state) };
 }
 
 test("a writer's next edits take the short path, once", (t) => {

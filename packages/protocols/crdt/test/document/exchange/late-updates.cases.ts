@@ -14,7 +14,7 @@ import {
 
 const { map, counter, enableWinsFlag, lwwRegister, orSet, record, text } = schema;
 
-test("a short update after a long one with the same changes has no effect", (t) => {
+test("a taken update after a requested one with the same changes has no effect", (t) => {
   const notes = map({
     likes: counter(),
     on: enableWinsFlag(),
@@ -22,7 +22,7 @@ test("a short update after a long one with the same changes has no effect", (t) 
     tags: orSet<string>(),
     title: text(),
   });
-  const ann = createDocument(notes, { replica: "ann", shortUpdates: true });
+  const ann = createDocument(notes, { replica: "ann" });
   const bob = createDocument(notes, { replica: "bob" });
   const cyd = createDocument(notes, { replica: "cyd" });
   const edit = (): void => {
@@ -36,7 +36,7 @@ test("a short update after a long one with the same changes has no effect", (t) 
   const late = ann.takeUpdate()!;
   bob.apply(ann.updateSince(bob.version()));
   t.is(bob.apply(late).applied, 0);
-  // First by short updates only, then by a long one from a replica that received the changes that way.
+  // First by taken updates only, then by a requested one from a replica that received the changes that way.
   cyd.apply(late);
   t.is(bob.apply(cyd.updateSince({ ...bob.version(), seen: new Map() })).applied, 0);
   edit();
@@ -48,9 +48,9 @@ test("a short update after a long one with the same changes has no effect", (t) 
   t.is(bob.value().likes, 5);
 });
 
-test("short updates work after history was discarded", (t) => {
+test("taken updates work after history was discarded", (t) => {
   const notes = map({ title: text() });
-  const ann = createDocument(notes, { replica: "ann", shortUpdates: true });
+  const ann = createDocument(notes, { replica: "ann" });
   const bob = createDocument(notes, { replica: "bob" });
   ann.root.title.insert(0, "b");
   bob.apply(ann.takeUpdate()!);
@@ -96,7 +96,7 @@ test("changes forwarded by several older programs can be read", (t) => {
   t.is(ann.value().title.length, 9);
 });
 
-test("an older program applies history discarded while it was offline, and whole documents with lengths", (t) => {
+test("an older program applies history discarded while it was offline, and whole documents", (t) => {
   const [newer, older] = [map({ title: text(), votes: record(counter()) }), map({ title: text() })];
   const server = createDocument(newer, { replica: "server" });
   const page = createDocument(older, { replica: "page" });
@@ -135,7 +135,6 @@ type Notes = ReturnType<typeof createDocument<typeof newerNotes>>;
 
 interface Options {
   readonly historyBytesMax: number;
-  readonly shortUpdates: boolean;
 }
 
 type Written = "likes" | "tags" | "title" | "body" | "votes";
@@ -202,19 +201,15 @@ class Programs {
     const [source, target] = [this.documents[from]!, this.documents[to]!];
     const lacked = (): Uint8Array =>
       source.updateSince(decodeDocumentVersion(encodeDocumentVersion(target.version())));
-    // Updates with unknown parts that cannot be skipped are requested once more.
-    for (let asked = 0; asked < 2; asked++) {
-      let update: Uint8Array;
-      try {
-        update = lacked();
-      } catch (error) {
-        if (!(error instanceof HistoryForgottenError)) throw error;
-        for (const forgotten of this.#forgotten) target.apply(forgotten);
-        update = lacked();
-      }
-      if (target.apply(update).held === 0) return;
+    let update: Uint8Array;
+    try {
+      update = lacked();
+    } catch (error) {
+      if (!(error instanceof HistoryForgottenError)) throw error;
+      for (const forgotten of this.#forgotten) target.apply(forgotten);
+      update = lacked();
     }
-    throw new Error("What was asked for twice is held.");
+    if (target.apply(update).held > 0) throw new Error("A requested update is held.");
   }
 
   /** The actual and the expected content of each document. */
@@ -255,7 +250,7 @@ test("newer and older programs lose nothing, although updates are late, duplicat
     fc.property(
       fc.array(step, { maxLength: 16 }),
       fc.array(fc.boolean(), { minLength: 1, maxLength: 4 }),
-      fc.record({ shortUpdates: fc.boolean(), historyBytesMax: fc.constantFrom(150, 1 << 20) }),
+      fc.record({ historyBytesMax: fc.constantFrom(150, 1 << 20) }),
       fc.boolean(),
       (steps, others, options, forgets) => {
         const programs = new Programs([true, ...others], options);

@@ -1,9 +1,6 @@
 // A program with an older schema works together with newer ones, and forwards the parts it does not know.
 import test from "ava";
 import * as fc from "fast-check";
-import { readRaw } from "../../../src/document/exchange/raw-document.ts";
-import { DOCUMENT } from "../../../src/document/formats/stored-document.ts";
-import { UPDATE } from "../../../src/document/formats/update.ts";
 import {
   createDocument,
   decodeDocument,
@@ -21,7 +18,7 @@ const newer = map({
     map({
       body: text(),
       done: enableWinsFlag(),
-      // The older program cannot decode a custom codec, and keeps the raw bytes.
+      // The older program lacks the custom codec, and keeps the bytes of the values.
       due: lwwRegister<string>({ write: (writer, day) => writer.text(day), read: (reader) => reader.text() }),
       scores: list(integer),
       tags: orSet<string>(),
@@ -41,18 +38,13 @@ const shared = ({ cards }: { cards: object }): unknown =>
       .map(([key, { done, title, votes }]) => [key, { done, title, votes }]),
   );
 
-/**
- * Sends what `from` has to `to`, as bytes. Updates with unknown parts that cannot be skipped are requested once more.
- */
+/** Sends what `from` has to `to`, as bytes. */
 function bring(from: Newer | Older, to: Newer | Older): void {
-  for (let asked = 0; asked < 2; asked++) {
-    const version = decodeDocumentVersion(encodeDocumentVersion(to.version()));
-    const update = Buffer.from(from.updateSince(version));
-    const { held } = to.apply(update);
-    // The caller may reuse its buffer.
-    update.fill(0);
-    if (held === 0) return;
-  }
+  const version = decodeDocumentVersion(encodeDocumentVersion(to.version()));
+  const update = Buffer.from(from.updateSince(version));
+  to.apply(update);
+  // The caller may reuse its buffer.
+  update.fill(0);
 }
 
 const step = fc.record({
@@ -64,10 +56,8 @@ const step = fc.record({
 
 test("an older program shows the parts it knows, and newer ones can read everything from it [slow]", async (t) => {
   await fc.assert(
-    fc.property(fc.array(step, { maxLength: 20 }), fc.boolean(), (steps, shortUpdates) => {
-      const news = ["ann", "bob"].map((replica) =>
-        createDocument(newer, { replica, historyBytesMax: 200, shortUpdates }),
-      );
+    fc.property(fc.array(step, { maxLength: 20 }), (steps) => {
+      const news = ["ann", "bob"].map((replica) => createDocument(newer, { replica, historyBytesMax: 200 }));
       const [ann, bob] = news as [Newer, Newer];
       let phone: Older = createDocument(older, { replica: "phone" });
       let opened = 0;
@@ -132,7 +122,7 @@ const visitsAndPlace = map({
   place: lwwRegister<string>({ write: (writer, city) => writer.text(city), read: (reader) => reader.text() }),
 });
 
-test("an older program that gets its own earlier changes back keeps them only as it received them", (t) => {
+test("an older program that gets its own earlier changes back keeps them, and the fields that it lacks", (t) => {
   // With the small limit, the history discards deltas while the update is applied.
   for (const historyBytesMax of [100, 1 << 20])
     for (const how of ["file", "update"]) {
@@ -144,8 +134,8 @@ test("an older program that gets its own earlier changes back keeps them only as
       bob.root.place.set("Rome");
       const ann = createDocument(visits, options);
       ann.apply(how === "file" ? bob.encode() : bob.updateSince(ann.version()));
-      t.is(ann.forgetForAll(), undefined, "Ann cannot decode the place");
-      t.is(readRaw(ann.encode(), DOCUMENT)!.updates.length, 1);
+      t.deepEqual(ann.encode(), bob.encode());
+      t.truthy(ann.forgetForAll());
       ann.root.visits.add(1);
       const saved = ann.encode();
       t.deepEqual(decodeDocument(visits, saved, options).encode(), saved);
@@ -156,13 +146,12 @@ test("an older program that gets its own earlier changes back keeps them only as
 test("after a rollback, takeUpdate sends the replica's earlier changes with the fields that it now lacks", (t) => {
   const before = createDocument(visitsAndPlace, { replica: "ann" });
   before.assign({ visits: 1, place: "Rome" });
-  const ann = createDocument(visits, { replica: "ann", shortUpdates: true });
-  ann.apply(before.updateSince(ann.version()));
+  const ann = createDocument(visits, { replica: "ann" });
   ann.apply(before.updateSince(ann.version()));
   t.deepEqual(ann.value(), { visits: 1 });
   const bob = createDocument(visitsAndPlace, { replica: "bob" });
   bob.apply(ann.takeUpdate()!);
   t.deepEqual(bob.value(), { visits: 1, place: "Rome" });
   ann.root.visits.add(1);
-  t.is(readRaw(ann.takeUpdate()!, UPDATE), undefined, "later updates are small again");
+  t.false(Buffer.from(ann.takeUpdate()!).includes("Rome"), "later updates are small again");
 });

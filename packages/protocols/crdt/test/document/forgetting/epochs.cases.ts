@@ -6,7 +6,7 @@ import { createDocument, decodeDocument, schema } from "../../support/crdt-exact
 const older = schema.map({ title: schema.text(), votes: schema.counter() });
 const newer = schema.map({
   body: schema.text(),
-  // The older program cannot decode a custom codec, and keeps the raw bytes.
+  // The older program lacks the custom codec, and keeps the bytes of the values.
   tags: schema.orSet({ write: (writer, tag) => writer.text(tag), read: (reader) => reader.text() }),
   title: schema.text(),
   votes: schema.counter(),
@@ -14,7 +14,7 @@ const newer = schema.map({
 const open = (replica, type = newer, options = {}) => createDocument(type, { replica, ...options });
 
 function bring(from, to) {
-  for (let tries = 0; tries < 2; tries++) if (to.apply(from.updateSince(to.version())).held === 0) return;
+  to.apply(from.updateSince(to.version()));
 }
 
 /** A document of a newer program that has content in all parts. */
@@ -79,7 +79,7 @@ test("an older program's update has its changes from before and after a remote o
   t.deepEqual(laptop.value(), { body: "body", tags: ["more", "tag"], title: "newer title", votes: 3 });
 });
 
-test("an older program does not wait for the lengths of an update that it already has", (t) => {
+test("an older program does not hold an update that it already has", (t) => {
   const [desk, phone] = [written(), open("phone", older)];
   const update = desk.updateSince(open("empty").version());
   bring(desk, phone);
@@ -105,7 +105,8 @@ test("a chain of older programs forwards everything, also compressed and after h
     bring(second, first);
     // These readers have no compression.
     const [late, last] = [open("late"), decodeDocument(newer, first.encode(), { replica: "last" })];
-    for (const one of [late, desk]) bring(second, one);
+    late.apply(forgets ? second.encode() : second.updateSince(late.version()));
+    bring(second, desk);
     for (const one of [late, last, desk])
       t.deepEqual(one.value(), { body: "body", tags: ["tag"], title: "a title", votes: 3 });
   }

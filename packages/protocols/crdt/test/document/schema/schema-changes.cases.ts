@@ -29,7 +29,6 @@ const step = fc.record({
   who: fc.nat(2),
   key: fc.constantFrom("top", "k", "123e4567-e89b-42d3-a456-426614174000"),
   n: fc.nat(5),
-  compact: fc.boolean(),
 });
 
 function boardOf(drawn) {
@@ -62,19 +61,16 @@ test("two programs converge through a third with any other schema", async (t) =>
             for (const [name, kind] of n < 3 ? own.slice(n, n + 1) : own) kinds[kind][1](card[name], n);
           }),
         delete: ({ who, key }) => all[who].root.cards.delete(key),
-        tell({ who, compact }) {
-          const source = documentSource(all[who]);
-          const update = source.take({ compact });
+        tell({ who }) {
+          const update = all[who].takeUpdate();
           if (update === undefined) return;
           all[(who + 1) % 3].apply(update);
-          all[(who + 2) % 3].apply(source.portable(update));
+          all[(who + 2) % 3].apply(update);
         },
-        meet: ({ who, n, compact }) =>
-          n < 2
-            ? all[(who + 1) % 3].apply(all[who].encode({ compact }))
-            : bring(all[who], all[(who + 1) % 3]),
-        store({ who, compact }) {
-          all[who] = decodeDocument(schemas[who], all[who].encode({ compact }), options(who));
+        meet: ({ who, n }) =>
+          n < 2 ? all[(who + 1) % 3].apply(all[who].encode()) : bring(all[who], all[(who + 1) % 3]),
+        store({ who }) {
+          all[who] = decodeDocument(schemas[who], all[who].encode(), options(who));
         },
         forget({ n }) {
           if (n > 1) return;
@@ -87,12 +83,11 @@ test("two programs converge through a third with any other schema", async (t) =>
       settle();
       t.deepEqual(all[0].encode(), all[2].encode());
       t.is(all[0].value().shared, all[1].value().shared);
-      for (const who of [0, 1])
-        for (const compact of [false, true]) {
-          const opened = decodeDocument(schemas[who], all[1 - who].encode({ compact }), options(3));
-          t.deepEqual(opened.value(), all[who].value());
-          t.deepEqual(opened.encode({ compact }), all[who].encode({ compact }));
-        }
+      for (const who of [0, 1]) {
+        const opened = decodeDocument(schemas[who], all[1 - who].encode(), options(3));
+        t.deepEqual(opened.value(), all[who].value());
+        t.deepEqual(opened.encode(), all[who].encode());
+      }
     }),
     { numRuns: depth(50) },
   );
@@ -127,9 +122,9 @@ test("a document opens without a field that has a custom codec", (t) => {
       const board = record(map({ title: text(), at: lwwRegister(codec) }));
       const ann = createDocument(board, { replica: "ann", history });
       ann.assign({ a: { title: "Milk", at: [7, 9] } });
-      const bob = decodeDocument(titles, ann.encode({ compact: true, history }), { replica: "bob", history });
+      const bob = decodeDocument(titles, ann.encode({ history }), { replica: "bob", history });
       t.deepEqual(bob.value(), { a: { title: "Milk" } });
-      t.is(bob.forgetForAll() === undefined, codec === pair);
+      t.truthy(bob.forgetForAll());
       t.deepEqual(decodeDocument(board, bob.encode(), { replica: "cy" }).value(), ann.value());
     }
 });
@@ -140,21 +135,31 @@ test("documents and updates of 0.3.0 open without a field, or with another kind 
     const open = (drawn, bytes) =>
       decodeDocument(boardOf({ ...drawn, shared: 0 }), bytes, { replica: "bob" });
     const bytes = Buffer.from(document, "base64");
-    const replayed = createDocument(boardOf({ shared: 0 }), { replica: "bob" });
-    replayed.apply(Buffer.from(update, "base64"));
-    // A flat tree could also be a register, so it is not hidden behind a field of its name.
-    const retyped = () => open({ a: kind === 0 ? 4 : 0 }, bytes);
-    if (kind === 10) t.throws(retyped, { code: "CRDT_CORRUPT_BYTES" });
-    for (const bob of [open({}, bytes), replayed, ...(kind === 10 ? [] : [retyped()])]) {
+    const replayed = () => {
+      const bob = createDocument(boardOf({ shared: 0 }), { replica: "bob" });
+      bob.apply(Buffer.from(update, "base64"));
+      return bob;
+    };
+    const upgraded = open({ a: kind }, bytes);
+    // The kind of a flat tree, of nested fields, and of a list's values in an update, cannot be inferred.
+    const ways = [
+      [() => open({}, bytes), kind < 10],
+      [replayed, kind < 10 && kind !== 2 && kind !== 3],
+      [() => open({ a: kind === 0 ? 4 : 0 }, bytes), kind < 10],
+    ];
+    for (const [way, isInferred] of ways) {
+      if (!isInferred)
+        t.throws(
+          way,
+          { message: kind === 10 && way === ways[2][0] ? /bytes are invalid/ : /Open the data once/ },
+          `kind ${kind}`,
+        );
+      // The way out is to open the data once with the field.
+      const bob = isInferred ? way() : open({}, upgraded.encode());
       t.is(bob.value().cards.k.shared, "secret");
-      t.deepEqual(open({ a: kind }, bob.encode()).value(), open({ a: kind }, bytes).value());
+      t.deepEqual(open({ a: kind }, bob.encode()).value(), upgraded.value());
       bob.root.cards.at("k").shared.remove(0, 6);
-      // The kind of that tree, of nested fields, and of a list's values in an update, cannot be inferred.
-      t.is(
-        contains(bob, "secret"),
-        kind >= 10 || (bob === replayed && (kind === 2 || kind === 3)),
-        `kind ${kind}`,
-      );
+      t.false(contains(bob, "secret"), `kind ${kind}`);
     }
   }
 });

@@ -105,14 +105,12 @@ test("a removal wins over a move, in events, differences and files too", (t) => 
   t.deepEqual(ids, all.toSpliced(5, 1));
   t.deepEqual(follow([...all], ann.diff(start, ann.version())), ids);
   t.deepEqual(ann.at(moved), ["5", ...value.toSpliced(5, 1)]);
-  for (const compact of [false, true]) {
-    const fresh = createDocument(titles, { replica: "dan" });
-    const loaded = followed(fresh);
-    fresh.apply(ann.encode({ compact }));
-    t.deepEqual([loaded, fresh.root.length, fresh.value()], [ids, 39, ann.value()]);
-    fresh.root.remove(0);
-    t.deepEqual(loaded, ids.slice(1));
-  }
+  const fresh = createDocument(titles, { replica: "dan" });
+  const loaded = followed(fresh);
+  fresh.apply(ann.encode());
+  t.deepEqual([loaded, fresh.root.length, fresh.value()], [ids, 39, ann.value()]);
+  fresh.root.remove(0);
+  t.deepEqual(loaded, ids.slice(1));
 });
 
 test("two sortings of a long list show each item once, also after history was discarded", (t) => {

@@ -81,7 +81,6 @@ export class Program {
     let nowMs = 1_700_000_000_000;
     this.#options = {
       history: dice.percent(18),
-      shortUpdates: dice.percent(30),
       ...(dice.percent(60) && { members }),
       ...(dice.percent(20) && { historyBytesMax: dice.pick([1, 100]) }),
       ...(dice.percent(10) && { partsMax: 2 + dice.below(12) }),
@@ -128,7 +127,7 @@ export class Program {
       return Object.entries({
         value: () => this.#value(replica),
         credits: () => this.#dice.percent(30) && this.#crdt.creditsAfterForgetting(document),
-        compact: () => document.encode({ compact: true }),
+        file: () => document.encode(),
         encode: () => document.encode({ history: this.#options.history! }),
         version: () => [document.version(), document.pendingBytes, document.takeUpdate()],
         tracked: () => tracked?.(),
@@ -145,7 +144,6 @@ export class Program {
   encode({ document }: Replica, mayCompress = true): Uint8Array | undefined {
     const dice = this.#dice;
     const options = {
-      compact: dice.percent(88),
       history: this.#options.history! && dice.percent(25),
       ...(mayCompress && dice.percent(5) && { compression }),
     };
@@ -296,8 +294,7 @@ export class Program {
         this.#sync(replica, other);
         break;
       case "send": {
-        const options = { compact: dice.percent(30) };
-        const update = call(() => this.#crdt.documentSource(document).take(options));
+        const update = call(() => this.#crdt.documentSource(document).take());
         if (update) this.#updates.push(update);
         if (dice.percent(50)) this.apply(other, update);
         break;
