@@ -172,6 +172,8 @@ function readHistory(past: Reader, contents: Contents, sections: readonly Sectio
 }
 
 function historyOf(epoch: Epoch, sections: readonly Section[], bytesMax: number): History {
+  if (epoch.number === 0 && epoch.mark + epoch.base.size > 0)
+    throw new CorruptBytesError("their first epoch has discarded history");
   const history = new History(bytesMax, epoch.base);
   for (const { replica, from, runs } of sections) {
     if (from !== history.next(replica)) throw new InvalidUpdateError("its operations are not consecutive");
