@@ -57,9 +57,9 @@ for (const [name, senderOf] of Object.entries(senders))
       ann.takeUpdate();
       const before = ann.encode();
       for (let round = 0; round < rounds; round++)
-        for (const key of ["kept", "gone"]) write(ann, key, `secret ${round}`);
-      write(ann, "kept", "last");
-      ann.root.delete("gone");
+        for (const key of ["kept", "gone", "again"]) write(ann, key, `secret ${round}`);
+      for (const key of ["gone", "again"]) ann.root.delete(key);
+      for (const key of ["kept", "again"]) write(ann, key, "last");
       const sender = senderOf(ann, before);
       for (const bob of [decodeDocument(board, before), createDocument(board)]) {
         const reader = documentSource(bob);
@@ -151,4 +151,10 @@ test("a file that lists the edits of one text in place of another's is refused",
   // The last run is the number of its part, its size and its first sequence number. The checksum follows.
   const altered = resealed(file, [[file.length - 7, 1, "set"]]);
   t.throws(() => decodeDocument(type, altered), { code: "CRDT_INVALID_UPDATE" });
+});
+
+test("a file whose first epoch has a mark is refused", (t) => {
+  // The mark follows the kind, the format, the flags and the epoch's number.
+  const altered = resealed(createDocument(board).encode(), [[4, 1, "set"]]);
+  t.throws(() => decodeDocument(board, altered), { message: /first epoch/ });
 });
