@@ -22,7 +22,7 @@ ann.transact((root) => {
   root.tags.add("travel");
   root.items.add("pack").what.insert(0, "Socks");
 });
-bob.apply(ann.takeUpdate()!); // text title, text items.pack.what, record items, orSet tags
+bob.apply(ann.takeUpdate()!); // text title, text items.pack.what, orSet tags, record items
 
 ann.root.items.at("pack").done.enable(); // ann completes the item
 bob.root.items.delete("pack"); // while bob removes it
