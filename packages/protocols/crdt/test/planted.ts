@@ -28,8 +28,8 @@ export const planted = [
     name: "packed-objects-are-created-again",
     what: "gives a register another object when its key is unpacked",
     file: "src/document/formats/packing.ts",
-    find: "key.stores?.[number++] ?? entry.store",
-    replace: "entry.store",
+    find: "key.stores?.[number++] ?? store",
+    replace: "store",
     test: "test/document/packed-comparison.test.ts",
   },
   {
@@ -44,8 +44,8 @@ export const planted = [
     name: "packed-runs-keep-the-file",
     what: "keeps the file of a document with packed keys",
     file: "src/document/formats/document.ts",
-    find: "packing, new Uint8Array(bytes), epoch",
-    replace: "packing, bytes, epoch",
+    find: "packing, new Uint8Array(packed.runs), epoch",
+    replace: "packing, packed.runs, epoch",
     test: "test/document/packed-memory.test.ts",
   },
   {

@@ -139,7 +139,7 @@ export function readDocument(
   const packs = mayPack && context && contents.packsFrom !== Infinity && !hasSuffixes(kinds);
   if (packs) contents.lattices.merge({ context, stores: [] });
   const packer = packs ? latticePlugin.required.packer(contents, reader) : undefined;
-  const collector = new PartsCollector(reader, context);
+  const collector = new PartsCollector(contents, reader, context);
   reader.read(body, contents.top, kinds, packer ?? collector);
   const { parts } = packer ?? collector;
   const runs = body.raw(body.left);

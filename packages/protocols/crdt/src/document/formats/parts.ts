@@ -156,8 +156,11 @@ export class PartsCollector implements PartsSink {
   readonly stores: [Entry, unknown][] = [];
   readonly #reader: PartsReader;
   readonly #context: ReadonlyCausalContext | undefined;
+  readonly #contents: Contents;
+  #nonEmpty = 0;
 
-  constructor(reader: PartsReader, context: ReadonlyCausalContext | undefined) {
+  constructor(contents: Contents, reader: PartsReader, context: ReadonlyCausalContext | undefined) {
+    this.#contents = contents;
     this.#reader = reader;
     this.#context = context;
   }
@@ -171,6 +174,7 @@ export class PartsCollector implements PartsSink {
   }
 
   sequence(part: SequencePart): void {
+    if (part.length > 0) this.#contents.admitNonEmpty(++this.#nonEmpty);
     this.parts.push(part);
   }
 }

@@ -129,7 +129,7 @@ export class Lattices {
     }
     if (listed)
       visit(this.top, (entry) => {
-        if (entry.store !== undefined && !listed.has(entry)) join(entry, entry.shape.dots!.bottom());
+        if (!isBottom(entry) && !listed.has(entry)) join(entry, entry.shape.dots!.bottom());
       });
     this.#context.merge(context);
     return touched;
