@@ -1,4 +1,5 @@
 import { describe } from "../arguments.ts";
+import { crc32 } from "../bytes/crc32.ts";
 import type { Reader } from "../bytes/reader.ts";
 import type { Writer } from "../bytes/writer.ts";
 import { CorruptBytesError, InvalidArgumentError } from "../errors.ts";
@@ -32,6 +33,8 @@ export interface Mark {
   readonly time: number;
   /** Whether the mark stays while it covers no character. Only marks with content say so, and those of version 1 do not. */
   readonly mayBeEmpty?: boolean | undefined;
+  /** What remains of the erased value of a mark of version 1. See `digestOf`. */
+  readonly digest?: number | undefined;
 }
 
 const NAME_UNITS_MAX = 128;
@@ -65,6 +68,16 @@ export function hasContent({ value }: Pick<Mark, "value">): boolean {
   return value !== NOTHING && value !== "true" && value !== "false";
 }
 
+/**
+ * 16 bits of the value of a mark of version 1, even if it was erased. A replica may yet have to follow an epoch of that version,
+ * whose base has joined the marks with equal values.
+ */
+export function digestOf({ value, mayBeEmpty, digest }: Mark): number | undefined {
+  if (mayBeEmpty !== undefined || value === ERASED) return digest;
+  const bytes = new TextEncoder().encode(value);
+  return crc32(bytes, 0, bytes.length) & 0xffff;
+}
+
 /** A mark's name without the suffix after a colon. */
 export function kindOf(name: string): string {
   return name.split(":", 1)[0]!;
@@ -92,13 +105,14 @@ export function toMarks(attributes: Attributes): Map<string, string> {
 }
 
 export const mark: Codec<Mark> = {
-  write(writer, { name, value, start, end, time, mayBeEmpty }) {
+  write(writer, { name, value, start, end, time, mayBeEmpty, digest }) {
     writer.byte(MARK);
     writer.text(name);
     writer.text(value);
     writeAnchor(writer, start, flags.indexOf(mayBeEmpty));
     writeAnchor(writer, end, 0);
     writer.uint(time);
+    if (digest !== undefined) writer.uint(digest);
   },
   read(reader) {
     if (reader.byte() !== MARK) throw new CorruptBytesError("a mark has an invalid header");
@@ -111,7 +125,9 @@ export const mark: Codec<Mark> = {
     const [start, end] = [readAnchor(reader, head % 4), readAnchor(reader, reader.byte())];
     const time = reader.uint();
     if (time === 0 || time > TIME_MAX) throw new CorruptBytesError("a time is out of range");
-    return { name, value, start, end, time, mayBeEmpty: flags[head >> 2] };
+    const mayBeEmpty = flags[head >> 2];
+    const digest = value === ERASED && mayBeEmpty === undefined ? reader.uint() : undefined;
+    return { name, value, start, end, time, mayBeEmpty, digest };
   },
 };
 

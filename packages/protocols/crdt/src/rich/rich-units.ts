@@ -3,7 +3,7 @@ import type { Writer } from "../bytes/writer.ts";
 import type { ElementId } from "../sequence/content.ts";
 import { Units } from "../text/units.ts";
 import { Borders } from "./anchors.ts";
-import { type Anchor, ERASED, hasContent, kindOf, MARK, type Mark, mark, NOTHING } from "./mark.ts";
+import { type Anchor, digestOf, ERASED, hasContent, kindOf, MARK, type Mark, mark, NOTHING } from "./mark.ts";
 
 /** A mark in the text. If two marks have equal times, the higher writer id wins, and then the later position. */
 export interface AppliedMark extends Mark {
@@ -120,7 +120,7 @@ export class RichUnits extends Units {
     const made = count === 1 ? this.markAt(replica, at) : undefined;
     if (made === undefined) return;
     // Undo steps may hold the old object.
-    const erased = { ...made, value: ERASED };
+    const erased = { ...made, value: ERASED, digest: digestOf(made) };
     this.marks[made.index] = erased;
     this.#byReplica[replica]!.set(at, erased);
   }
@@ -143,11 +143,11 @@ export class RichUnits extends Units {
   }
 
   appendMark(replica: number, made: Mark): void {
-    const { name, value, start, end, time, mayBeEmpty } = made;
+    const { name, value, start, end, time, mayBeEmpty, digest } = made;
     const [at, before] = [this.count(replica), this.lastOf[replica]?.time ?? 0];
     const isBackdated = time > 1 && time <= before;
     const index = this.marks.length;
-    const applied = { name, value, start, end, time, mayBeEmpty, replica, at, index, isBackdated };
+    const applied = { name, value, start, end, time, mayBeEmpty, digest, replica, at, index, isBackdated };
     this.lastOf[replica] = { at, time: Math.max(time, before) };
     this.hasContentMarks ||= hasContent(applied);
     super.commitDropped(replica, 1);

@@ -1,6 +1,6 @@
 import { seqOf } from "../../rich/anchors.ts";
 import { marksAt, slotsOf } from "../../rich/formatting-at.ts";
-import { type Anchor, hasContent, type Mark, NOTHING } from "../../rich/mark.ts";
+import { type Anchor, digestOf, ERASED, hasContent, type Mark, NOTHING } from "../../rich/mark.ts";
 import type { AppliedMark, RichUnits } from "../../rich/rich-units.ts";
 import { eachWinner, type Interval } from "../../rich/runs.ts";
 import type { ElementId } from "../../sequence/content.ts";
@@ -38,9 +38,10 @@ export class RichTextRebase extends Rebase {
       2 * elements.count + 1,
       sequence.replicas,
     );
-    for (const { mark, from, to } of keptRanges(ranges, this.isLegacy)) {
-      const { name, value, replica, at } = mark;
-      if (hasContent(mark))
+    for (const { mark, from, to, isShared } of keptRanges(ranges, this.isLegacy)) {
+      const { name, value, digest, replica, at } = mark;
+      // The removal of one mark must not remove those that were joined with it.
+      if (hasContent(mark) && !isShared)
         this.#kept.set(`${replica} ${seqOf(sequence, replica, at)}`, this.fresh.sequence.log.next(this.base));
       this.#put(this.base, {
         name,
@@ -48,6 +49,7 @@ export class RichTextRebase extends Rebase {
         start: from % 2 === 1 ? before((from - 1) / 2) : behind(from / 2 - 1),
         end: to % 2 === 0 ? behind(to / 2 - 1) : to > 2 * elements.count ? nowhere : before((to - 1) / 2),
         time: 1,
+        ...(this.isLegacy ? { digest } : hasContent(mark) && { mayBeEmpty: false }),
       });
     }
   }
@@ -62,7 +64,7 @@ export class RichTextRebase extends Rebase {
     else this.#put(author, this.#rebased(mark));
   }
 
-  #rebased({ name, value, start, end, time, mayBeEmpty }: AppliedMark): Mark {
+  #rebased({ name, value, start, end, time, mayBeEmpty, digest }: AppliedMark): Mark {
     return {
       name,
       value,
@@ -70,6 +72,7 @@ export class RichTextRebase extends Rebase {
       end: this.#anchor(end, start, true),
       time: Math.max(1, time - this.#latest) + 1,
       mayBeEmpty,
+      digest,
     };
   }
 
@@ -120,14 +123,27 @@ function winningRanges(intervals: readonly Interval[], slots: number, replicas: 
   return all.sort((a, b) => a.from - b.from || (a.mark.name < b.mark.name ? -1 : 1));
 }
 
+interface KeptRange {
+  readonly from: number;
+  to: number;
+  mark: AppliedMark;
+  /** Whether it stands for several marks. */
+  isShared?: boolean;
+}
+
+function haveOneValue(a: Mark, b: Mark): boolean {
+  if (a.value !== ERASED && b.value !== ERASED) return a.value === b.value;
+  return hasContent(a) && hasContent(b) && digestOf(a) === digestOf(b);
+}
+
 /**
  * Joins the ranges of each mark with content, and adjacent ranges with equal values of other marks. A range within a joined one
  * comes later, and therefore wins. Version 1 treated all marks as if they had no content.
  */
-function keptRanges(ranges: readonly Interval[], isLegacy: boolean): Interval[] {
+function keptRanges(ranges: readonly Interval[], isLegacy: boolean): KeptRange[] {
   const ends = new Map(ranges.map(({ mark, to }) => [mark, to]));
-  const kept: { readonly from: number; to: number; readonly mark: AppliedMark }[] = [];
-  const lastByName = new Map<string, (typeof kept)[number]>();
+  const kept: KeptRange[] = [];
+  const lastByName = new Map<string, KeptRange>();
   /** For each name, where its marks with content end so far. Only before that does a removed attribute need a mark. */
   const reach = new Map<string, number>();
   for (const { mark, from, to } of ranges) {
@@ -139,8 +155,11 @@ function keptRanges(ranges: readonly Interval[], isLegacy: boolean): Interval[] 
       ends.delete(mark);
       kept.push({ mark, from, to: end });
       reach.set(mark.name, Math.max(reached, end));
-    } else if (last?.to === from && last.mark.value === mark.value) last.to = to;
-    else if (mark.value !== NOTHING || from < reached) {
+    } else if (last?.to === from && haveOneValue(last.mark, mark)) {
+      last.to = to;
+      last.isShared ||= last.mark !== mark;
+      if (last.mark.value === ERASED) last.mark = mark;
+    } else if (mark.value !== NOTHING || from < reached) {
       kept.push({ mark, from, to });
       lastByName.set(mark.name, kept.at(-1)!);
     }
