@@ -184,8 +184,8 @@ export class CurrentFormatting {
     this.#link(older, one, mark);
     this.#link(one, newer, mark);
     this.#lookUpEnd(idle);
-    // An undo can put a value below another replica's mark, for that replica's undo.
-    if (isLoaded || !mark.isBackdated) this.#suspect(one, from);
+    // An undo can put a value below another replica's mark, for that replica's undo. Without characters, it has no such use.
+    if (isLoaded || !mark.isBackdated || from >= to) this.#suspect(one, from);
     if (bucket.marks.length > BUCKET_SIZE_MAX) {
       const marks = bucket.marks.sort((a, b) => a.from - b.from).splice(BUCKET_SIZE_MAX / 2);
       const second = { ...bucket, marks };

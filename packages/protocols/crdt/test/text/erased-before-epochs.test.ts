@@ -1,7 +1,7 @@
 // Marks that a replica erases or adds before it follows an epoch.
 import { readFileSync } from "node:fs";
 import test from "ava";
-import { type Document, decodeDocument, schema } from "../../src/index.ts";
+import { createDocument, type Document, decodeDocument, schema } from "../../src/index.ts";
 
 const article = schema.map({ body: schema.richText() });
 
@@ -32,4 +32,23 @@ test("a copy that has erased marks follows the epochs of version 1, which has jo
       t.deepEqual(page.encode(), server!.encode());
       t.false(Buffer.from(page.encode()).includes("secret"));
     }
+});
+
+test("the next edit erases an offline link on deleted text, although an epoch has given it the time of an earlier mark", (t) => {
+  const server = createDocument(article);
+  server.root.body.insert(0, "a b c d");
+  const page = decodeDocument(article, server.encode());
+  page.root.body.format(0, 1, { link: "shown" });
+  page.root.body.format(2, 1, { link: "secret" });
+  for (const at of [4, 6]) server.root.body.format(at, 1, { bold: true });
+  server.root.body.remove(2, 1);
+  page.apply(server.forgetForAll()!);
+  sync(page, server);
+  server.root.body.insert(0, "!");
+  sync(page, server);
+  for (const one of [page, server])
+    t.deepEqual(
+      ["shown", "secret"].map((value) => Buffer.from(one.encode()).includes(value)),
+      [true, false],
+    );
 });
