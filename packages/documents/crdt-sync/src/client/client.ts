@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from "@coterie/crdt";
-import type { Content } from "../content.ts";
+import { type Content, totalOf } from "../content.ts";
 import { RefusedError } from "../errors.ts";
 import { SharedCopies } from "../legacy/shared-copies.ts";
 import { BrowserStore, type StoreLost } from "./browser-store.ts";
@@ -131,6 +131,8 @@ export function connectDocuments(url: string, options: ConnectOptions = {}): Doc
   });
   /** The tokens of documents that were opened with their own. */
   const tokens = new Map<string, ConnectOptions["token"]>();
+  /** The name under which each content was last closed while it was stored, and its number of operations then. */
+  const stored = new WeakMap<Content, { readonly name: string; readonly total: number }>();
   const uploader = new Uploader({
     link,
     store,
@@ -159,10 +161,12 @@ export function connectDocuments(url: string, options: ConnectOptions = {}): Doc
       const copy =
         store && isStoring ? new LocalCopy(store, name, Promise.all([oldCopy, ...writes])) : undefined;
       const hasTabs = isStoring && typeof BroadcastChannel === "function";
+      const before = stored.get(content);
       const room: OpenRoom = new OpenRoom({
         number: own,
         name,
         content,
+        wasStored: before?.name === name && before.total === totalOf(content),
         token: () => tokenFrom(token),
         copy,
         channel: hasTabs ? JSON.stringify(["coterie", database, server, "", name]) : undefined,
@@ -179,6 +183,7 @@ export function connectDocuments(url: string, options: ConnectOptions = {}): Doc
           rooms.delete(own);
           if (copy) closing?.set(copy, { place, name });
           const isUnsent = !room.status.isStored;
+          if (!isUnsent) stored.set(content, { name, total: totalOf(content) });
           if (isUnsent && token !== options.token) tokens.set(name, token);
           else if (token === options.token) tokens.delete(name);
           const held = update && { document: name, update };

@@ -23,6 +23,8 @@ export interface RoomParts {
   readonly number: number;
   readonly name: string;
   readonly content: Content;
+  /** Whether an earlier room has stored all that the content has. */
+  readonly wasStored?: boolean;
   readonly token: () => string | Promise<string>;
   readonly copy: LocalCopy | undefined;
   readonly channel?: LocalParts["channel"];
@@ -100,7 +102,7 @@ export class OpenRoom implements RetryableRoom {
     this.#unsent = new UnsentChanges(parts.content);
     this.#own = new OwnOperations(parts.content, parts.copy !== undefined);
     this.#epoch = epochOf(parts.content);
-    this.#hasOwnChanges = !isEmpty(parts.content);
+    this.#hasOwnChanges = !parts.wasStored && !isEmpty(parts.content);
     this.#stop = onChange(parts.content, () => this.#scheduleSend());
     const { copy } = parts;
     this.local =

@@ -99,3 +99,25 @@ test.serial("a tab asks before it closes only while its own work is neither stor
   await world.runFor(100);
   t.deepEqual(asks(), [false, false]);
 });
+
+test.serial("a stored document that is opened again has no work until it is edited", async (t) => {
+  using world = new Pages();
+  const server = await served(world, { authorize: async (_, user) => ({ mayWrite: user === "ann", user }) });
+  const [writer, reader] = [world.open("ann", { token: "ann" }), world.open("bob")];
+  write(writer, "one");
+  await world.runFor(1_000);
+  for (const page of [writer, reader]) {
+    close(page);
+    page.setOffline(true);
+    page.client.open("notes", page.content)[Symbol.dispose]();
+    t.false(page.asksToStay());
+  }
+  writer.client.open("copy", writer.content)[Symbol.dispose]();
+  write(writer, " two");
+  writer.client.open("notes", writer.content)[Symbol.dispose]();
+  t.true(writer.asksToStay());
+  for (const page of [writer, reader]) page.setOffline(false);
+  await world.runFor(60_000);
+  t.deepEqual([await server.read(), await server.read("copy")], ["one two", "one"]);
+  t.deepEqual([writer.asksToStay(), reader.asksToStay()], [false, false]);
+});
