@@ -2,8 +2,11 @@
 import { BrowserStore, type Entry } from "../client/browser-store.ts";
 import type { KeptDocument } from "../client/interface.ts";
 
-/** The name that `authorize` has given to the entry's writer. */
-const ownerOf = (entry: Entry): string | undefined => (entry as { user?: string | null }).user || undefined;
+/** The name that `authorize` has given to the entry's writer, which may be empty. Undefined if no `authorize` was asked. */
+const ownerOf = (entry: Entry): string | undefined => (entry as { user?: string | null }).user ?? undefined;
+
+/** An entry without a name goes to the first user who is granted access. */
+const mayBelongTo = (entry: Entry, user: string): boolean => user === (ownerOf(entry) || user);
 
 /** Moves the copies of 1.x to the database of a client's account. */
 export class SharedCopies {
@@ -28,7 +31,7 @@ export class SharedCopies {
   }
 
   /**
-   * Resolves with whether a document has old entries. Without sign-in, a copy that names no user opens offline. It stays in the old
+   * Resolves with whether a document has old entries. Without sign-in, a copy that no `authorize` has guarded opens offline. It stays in the old
    * database until the server grants access, because it may belong to a user who has yet to sign in.
    */
   prepare(document: string): Promise<boolean> {
@@ -49,9 +52,7 @@ export class SharedCopies {
   /** Lists the copies that the server may grant to this client. An entry without a server waits until a server opens it. */
   listClaimable(): Promise<KeptDocument[]> {
     return this.#list(
-      (entry) =>
-        entry.server !== undefined &&
-        (this.user === undefined || this.user === (ownerOf(entry) ?? this.user)),
+      (entry) => entry.server !== undefined && (this.user === undefined || mayBelongTo(entry, this.user)),
     );
   }
 
@@ -78,8 +79,8 @@ export class SharedCopies {
     const deletions = this.#deletions;
     const old = await this.#old;
     const all = (await old?.load(document).catch(() => [])) ?? [];
-    const isUnnamed = !this.#isSignedIn && !all.some(ownerOf);
-    const own = all.filter((entry) => (user === undefined ? isUnnamed : user === (ownerOf(entry) ?? user)));
+    const isUnguarded = !this.#isSignedIn && all.every((entry) => ownerOf(entry) === undefined);
+    const own = all.filter((entry) => (user === undefined ? isUnguarded : mayBelongTo(entry, user)));
     if (own.length === 0) return all.length > 0;
     try {
       const fresh = own.filter(({ key }) => !this.#copied.has(key));

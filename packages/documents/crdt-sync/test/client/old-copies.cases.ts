@@ -20,7 +20,7 @@ function leave(world, ...all) {
 const as = (user) => ({ ...kept, account: `id of ${user}`, token: user });
 
 test.serial("without sign-in, an old copy opens offline, and moves once it is granted", async (t) => {
-  for (const user of [null, "", undefined]) {
+  for (const user of [null, undefined]) {
     using world = new Pages();
     const old = leave(world, entry(user, "unsent"));
     const page = world.open("page", kept);
@@ -53,6 +53,27 @@ test.serial("a user's old copy opens only once the server has named that user", 
   t.deepEqual([await server.read(), old.size], ["diary", 0]);
   await server.stop();
   t.true(await shows(world, world.open("again", as("Ann")), "diary"));
+});
+
+test.serial("an old copy from an authorize without names opens only with a grant", async (t) => {
+  using world = new Pages();
+  const old = leave(world, entry("", "diary"), entry("", "draft", "closed"));
+  const authorize = async (name, token) =>
+    token && name === "notes" ? { mayWrite: true, user: "" } : undefined;
+  const server = await served(world, { authorize });
+  const guestSees = async () => {
+    const guest = world.open("guest", kept);
+    await world.runFor(5_000);
+    const seen = [`${guest.content}`, await world.settle(guest.client.listKept())];
+    guest.close();
+    return seen;
+  };
+  t.deepEqual(await guestSees(), ["", []]);
+  const ann = world.open("ann", as("Ann"));
+  t.true(await is(world, ann, "isStored"));
+  t.is(await server.read(), "diary");
+  await world.settle(ann.client.deleteKept());
+  t.deepEqual([old.size, await guestSees()], [0, ["", []]]);
 });
 
 test.serial("closed old copies are uploaded, or else listed and deleted with the account's", async (t) => {
