@@ -127,6 +127,9 @@ export function replace<Store>(
   return reported(state, new Delta(delta, events));
 }
 
+/** Maximum number of events that are compared one by one. */
+export const FEW_EVENTS = 8;
+
 /** Merges a delta with these events into the state, and returns it. */
 export function apply<Store>(
   dots: DotStore<Store>,
@@ -134,6 +137,8 @@ export function apply<Store>(
   store: Store,
   events: readonly Dot[],
 ): Causal<Store> {
+  if (dots.joinFew && events.length <= FEW_EVENTS)
+    return replace(state, dots.joinFew(state.store, state.context, store, events), events, store);
   let joined = state.store;
   for (const { context } of slicesOf(dots, new Delta(store, events)))
     joined = dots.join(joined, state.context, store, context);

@@ -164,7 +164,9 @@ export class History {
 
   /** The key of the text or list that an operation has edited. */
   partAt(replica: string, number: number): string | undefined {
-    return this.since(replica, number, number + 1)[0]?.part;
+    const runs = this.runs.get(replica) ?? [];
+    const run = runs[firstIndex(0, runs.length, (at) => runs[at]!.from > number) - 1];
+    return run && number < run.from + run.size ? run.part : undefined;
   }
 
   /** The number of a replica's first operation in a text or list. Examines each run only once. */

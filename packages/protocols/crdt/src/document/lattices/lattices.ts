@@ -1,7 +1,7 @@
 import { causalContext, type Dot, type ReadonlyCausalContext } from "@coterie/clocks";
 import { getOrCreate } from "../../collections.ts";
 import { CorruptBytesError } from "../../errors.ts";
-import { eventsOf } from "../../kernel/causal.ts";
+import { eventsOf, FEW_EVENTS } from "../../kernel/causal.ts";
 import { decodeCausalContext, encodeCausalContext } from "../../kernel/context.ts";
 import type { Causal } from "../../kernel/dot-store.ts";
 import { compareDots } from "../../kernel/dots.ts";
@@ -12,9 +12,6 @@ import type { Deltas } from "./batches.ts";
 import type { Change } from "./change.ts";
 import { SharedContext } from "./shared-context.ts";
 import { isSwept, partsUnder, raise, Sweep } from "./sweep.ts";
-
-/** Maximum number of events that are compared one by one. */
-const FEW = 8;
 
 export type { Deltas };
 
@@ -63,7 +60,8 @@ export class Lattices {
         const entry = opened(at.attached());
         const dots = entry.shape.dots!;
         const events = [...eventsOf(delta)];
-        if (dots.joinFew === undefined || events.length > FEW) this.#join(entry, delta.store, delta.context);
+        if (dots.joinFew === undefined || events.length > FEW_EVENTS)
+          this.#join(entry, delta.store, delta.context);
         else this.#put(entry, dots.joinFew(entry.store, this.#context, delta.store, events));
         touched?.push(entry);
         for (const event of events) seen.push(event);
