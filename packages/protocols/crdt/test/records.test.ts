@@ -9,3 +9,4 @@ import "./document/views/proxies.cases.ts";
 import "./undo/whole-items.cases.ts";
 import "./undo/counts.cases.ts";
 import "./document/views/list-moves.cases.ts";
+import "./document/assign-ids.cases.ts";

@@ -16,6 +16,7 @@ export {
   operationCounts,
   type VersionOf,
 } from "./content.ts";
+export { copyContent } from "./copy.ts";
 export { type Difference, difference } from "./difference.ts";
 export { encodeWithoutHistory, eraseHistory, hasHistoryGap } from "./erase.ts";
 export { rewriteUpdate } from "./relay.ts";

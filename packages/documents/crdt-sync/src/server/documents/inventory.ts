@@ -1,3 +1,4 @@
+import { copyContent, decodeLike } from "@coterie/crdt/history";
 import { type Clock, chooseOptions, isBytes, OptionError, type Wait } from "@coterie/node-kit";
 import { DocumentCopyError, DocumentDeletedError } from "../../errors.ts";
 import { type ListOptions, listTable } from "../../options.ts";
@@ -42,12 +43,6 @@ export interface DocumentChanges {
   readonly names: readonly string[];
   /** Pass this number to the next call. It is only valid until the server is closed. */
   readonly lastChange: number;
-}
-
-/** A document of any schema. */
-interface Plain {
-  value(): unknown;
-  assign(value: unknown): void;
 }
 
 /** Lists, copies, exports and imports documents. */
@@ -113,8 +108,8 @@ export class Inventory {
         throw new DocumentCopyError(`The document ${to} exists. Choose another name for the copy.`);
     };
     return timedCall(this.#clock, wait, `The copy of ${from}`, async () => {
-      const value = await documents.use(checkedName(from, true), ({ content }): unknown =>
-        "root" in content ? (content as unknown as Plain).value() : content.toString(),
+      const source = await documents.use(checkedName(from, true), ({ content }) =>
+        decodeLike(content, content.encode()),
       );
       if (!documents.catalog.has(checkedName(from, true)))
         throw new DocumentCopyError(`The document ${from} does not exist.`);
@@ -122,9 +117,7 @@ export class Inventory {
       await copyAttachments();
       await documents.use(checkedName(to), (shared) => {
         demandNew();
-        const { content } = shared;
-        if ("root" in content) (content as unknown as Plain).assign(value);
-        else content.update(value as string);
+        copyContent(source, shared.content);
         return shared.whenStored();
       });
     });

@@ -105,6 +105,19 @@ export function identitiesOf(olds: readonly unknown[], news: readonly unknown[])
   return [before, after];
 }
 
+/** Removes the pairs whose values differ in their field `id` and in anything else. Those are two items, however alike. */
+export function dropStrangers(
+  sources: Map<number, number>,
+  olds: readonly unknown[],
+  news: readonly unknown[],
+): void {
+  const [before, after] = [keysIn(olds, "id"), keysIn(news, "id")];
+  if (!before || !after) return;
+  const restOf = (value: unknown): string => summaryOf({ ...(value as object), id: undefined });
+  for (const [at, source] of sources)
+    if (after[at] !== before[source] && restOf(news[at]) !== restOf(olds[source])) sources.delete(at);
+}
+
 /** A field is a key if each value has another string there, such as a title. An `id` may also be a number. */
 function keysIn(values: readonly unknown[], name: string): string[] | undefined {
   const keys = values.map((value) => (value as Record<string, string> | undefined)?.[name] as string);

@@ -8,7 +8,7 @@ import { checkedKey } from "../views/record-views.ts";
 import { shownOrder } from "../views/shown-order.ts";
 import type { NewItem, ValuePath, Write } from "./assignment.ts";
 import { hasHiddenFields, itemsOf } from "./hidden-content.ts";
-import { identitiesOf, sourcesOf, withMoved } from "./pairing.ts";
+import { dropStrangers, identitiesOf, sourcesOf, withMoved } from "./pairing.ts";
 import { all, arrayOf, planBelow, propertiesOf } from "./plan.ts";
 
 export function planRecord(target: Target): Write<RecordView<never>> {
@@ -58,11 +58,10 @@ export function planListOf(target: Target): Write<ListOfView<never>> {
   }
   const olds = itemsOf(entry);
   const values = arrayOf(value);
-  const [before, after] = identitiesOf(
-    olds.map((old) => writing.contents.value(old)),
-    values,
-  );
+  const shown = olds.map((old) => writing.contents.value(old));
+  const [before, after] = identitiesOf(shown, values);
   const staying = sourcesOf(before, after);
+  dropStrangers(staying, shown, values);
   const sources = withMoved(staying, before, after);
   const edits: Write<ListOfView<never>>[] = [];
   for (const [at, one] of values.entries()) {

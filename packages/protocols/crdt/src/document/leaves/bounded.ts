@@ -89,6 +89,12 @@ function give(
   amount: number,
   take: (stock: BoundedCounter, part: number) => BoundedCounter,
 ): Stock {
+  // Rights that 1.x has stored belong to what is now a label.
+  const label = labelOf(replica);
+  if (amount > rightsOf(state, replica) && label !== replica && rightsOf(state, label) > 0)
+    throw new InvalidArgumentError(
+      `The rights belong to the exact id ${label}. Open the document with the option unsafeReplicaId instead of replica.`,
+    );
   checkRights(replica, amount, rightsOf(state, replica));
   let left = amount;
   const changes = state.store.flatMap((generation) => {
