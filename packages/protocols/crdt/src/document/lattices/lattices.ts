@@ -4,7 +4,6 @@ import { CorruptBytesError } from "../../errors.ts";
 import { eventsOf, FEW_EVENTS } from "../../kernel/causal.ts";
 import { decodeCausalContext, encodeCausalContext } from "../../kernel/context.ts";
 import type { Causal } from "../../kernel/dot-store.ts";
-import { compareDots } from "../../kernel/dots.ts";
 import { forgetCounts, noteChange } from "../contents/key-counts.ts";
 import { Entry, visit, visitInOrder } from "../entries/entry.ts";
 import type { Shape } from "../schema/shape.ts";
@@ -50,7 +49,7 @@ export class Lattices {
   /** Applies the changes of one update, or of a history. Adds the entries that may have changed to `touched`. */
   apply(changes: Iterable<Change>, touched?: Entry[]): void {
     const sweeps: (readonly [Entry, Sweep])[] = [];
-    for (const { deltas, isResult } of changes) {
+    for (const { deltas } of changes) {
       const seen: Dot[] = [];
       for (const [at, delta] of deltas) {
         if (delta instanceof Sweep) {
@@ -66,33 +65,36 @@ export class Lattices {
         touched?.push(entry);
         for (const event of events) seen.push(event);
       }
-      // Without its sweeps, the other events of a result would leave gaps.
-      if (isResult) this.#sweep(sweeps.splice(0), touched);
-      // In the order of their entries, the events of a long transaction would leave too many gaps on the way.
-      for (const { id, counter } of seen.sort(compareDots)) this.#context.add(id, counter);
+      for (const { id, counter } of seen) this.#context.addEarly(id, counter);
     }
     if (sweeps.length > 0) this.#sweep(sweeps, touched);
+    this.#context.settle();
   }
 
   #sweep(sweeps: readonly (readonly [Entry, Sweep])[], touched: Entry[] | undefined): void {
-    const bounds = new Map<string, number>();
-    for (const [at, sweep] of sweeps) {
-      raise(bounds, sweep.events);
-      if (sweep.isOfKey) continue;
-      const entry = at.attached();
-      // A store of a few dots asks only what a context has.
-      this.#join(entry, sweep.store, sweep as never);
-      touched?.push(entry);
-    }
+    // A key that was removed many times is searched only once.
+    const keys = new Map<string, readonly [Entry, Map<string, number>]>();
     for (const [at, sweep] of sweeps)
-      for (const part of sweep.isOfKey ? partsUnder(at.above!.current()) : []) {
+      if (sweep.isOfKey)
+        raise(getOrCreate(keys, at.key, () => [at.above!, new Map()] as const)[1], sweep.events);
+      else {
+        const entry = at.attached();
+        // A store of a few dots asks only what a context has.
+        this.#join(entry, sweep.store, sweep as never);
+        touched?.push(entry);
+      }
+    // Only all changes and sweeps together are without gaps.
+    for (const [, { bounds }] of sweeps) for (const [id, to] of bounds) this.#context.addRange(id, 1, to);
+    this.#context.settle();
+    for (const [key, bounds] of keys.values()) {
+      const sweep = Sweep.of([], bounds, true);
+      for (const part of partsUnder(key.current())) {
         if (!isSwept(part, sweep)) continue;
         const dots = part.shape.dots!;
-        const ranges = dots.joinFew ? undefined : [...sweep.bounds].map(([id, to]) => [id, [1, to]] as const);
-        this.#join(part, dots.bottom(), ranges ? contextWith(new Map(ranges)) : (sweep as never));
+        this.#join(part, dots.bottom(), dots.joinFew ? (sweep as never) : contextUpTo(bounds, part));
         touched?.push(part);
       }
-    for (const [id, counter] of bounds) this.#context.addRange(id, 1, counter);
+    }
   }
 
   #join(entry: Entry, store: unknown, context: ReadonlyCausalContext): void {
@@ -231,6 +233,13 @@ export function contextWith(events: OutgoingState["events"]): ReadonlyCausalCont
   } catch (cause) {
     throw new CorruptBytesError("its events are invalid", { cause });
   }
+}
+
+/** All events up to the bounds, for the writers of a part. The other parts under its key may have many more writers. */
+function contextUpTo(bounds: ReadonlyMap<string, number>, { shape, store }: Entry): ReadonlyCausalContext {
+  const ranges = new Map<string, number[]>();
+  for (const { id } of shape.dots!.dots(store)) if (bounds.has(id)) ranges.set(id, [1, bounds.get(id)!]);
+  return contextWith(ranges);
 }
 
 /** The context of a delta. Throws CorruptBytesError if an event is invalid. */

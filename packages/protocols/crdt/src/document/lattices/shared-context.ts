@@ -23,6 +23,8 @@ const NOTHING: MutableCausalContext = /* @__PURE__ */ mutableCausalContext();
 export class SharedContext implements MutableCausalContext {
   #main = NOTHING;
   #newcomers: Map<string, MutableCausalContext> | undefined;
+  /** The events of `addEarly` that would leave a gap. A context copies its gaps for each event, and has no room for many. */
+  #early: Map<string, Set<number>> | undefined;
 
   #of(id: string): MutableCausalContext {
     return this.#newcomers?.get(id) ?? this.#main;
@@ -49,17 +51,39 @@ export class SharedContext implements MutableCausalContext {
     this.#newcomers = undefined;
   }
 
-  add(id: string, counter: number): boolean {
-    if (this.#main === NOTHING) return this.#writable.add(id, counter);
+  /** The context that takes a writer's new events. */
+  #taking(id: string): MutableCausalContext {
+    if (this.#main === NOTHING) return this.#writable;
     const writers = this.#main.vector.size;
-    if (writers < FEW || this.#main.last(id) > 0) return this.#main.add(id, counter);
-    if (8 * (this.#newcomers?.size ?? 0) > writers) return this.#whole.add(id, counter);
+    if (writers < FEW || this.#main.last(id) > 0) return this.#main;
+    if (8 * (this.#newcomers?.size ?? 0) > writers) return this.#whole;
     this.#newcomers ??= new Map();
-    return getOrCreate(this.#newcomers, id, mutableCausalContext).add(id, counter);
+    return getOrCreate(this.#newcomers, id, mutableCausalContext);
+  }
+
+  add(id: string, counter: number): boolean {
+    return this.#taking(id).add(id, counter);
+  }
+
+  /** Adds an event whose predecessors may follow before `settle`. Until then, only `has` and `shared` are sure to know it. */
+  addEarly(id: string, counter: number): void {
+    if (this.has(id, counter)) return;
+    if (counter === this.last(id) + 1) this.add(id, counter);
+    else {
+      this.#early ??= new Map();
+      getOrCreate(this.#early, id, () => new Set()).add(counter);
+    }
+  }
+
+  settle(): void {
+    const early = this.#early;
+    this.#early = undefined;
+    for (const [id, counters] of early ?? [])
+      for (const counter of [...counters].sort((a, b) => a - b)) this.add(id, counter);
   }
 
   has(id: string, counter: number): boolean {
-    return this.#of(id).has(id, counter);
+    return this.#of(id).has(id, counter) || this.#early?.get(id)?.has(counter) === true;
   }
 
   last(id: string): number {
@@ -77,6 +101,8 @@ export class SharedContext implements MutableCausalContext {
         const newcomer = this.#newcomers.get(id);
         if (newcomer !== undefined) count += other.shared(newcomer);
       }
+    if (this.#early !== undefined)
+      for (const { id, counter } of other.dots()) if (this.#early.get(id)?.has(counter)) count++;
     return count;
   }
 
@@ -97,7 +123,7 @@ export class SharedContext implements MutableCausalContext {
   }
 
   addRange(id: string, from: number, to: number): void {
-    this.#writable.addRange(id, from, to);
+    this.#taking(id).addRange(id, from, to);
   }
 
   tick(id: string): Dot {
