@@ -41,10 +41,8 @@ export function ownUpdate(replica: Replica, self: string, from: number, news: Ve
   const sections = [{ replica: self, from, runs }];
   if (runs.every(isSingle))
     return encodeUpdate(replica, { epoch, withBase: false, causes: news, sections, isOwn: true });
-  // The effect of the changes also depends on those of other replicas.
-  const causes = history.version();
-  causes.delete(self);
-  return encoded(replica, { epoch, withBase: false, causes, sections }, true);
+  // The effect of the changes includes what has arrived since. That may depend on them, so the update cannot wait for it.
+  return updateFrom(replica, new Map(history.changed(epoch.base)).set(self, from), news);
 }
 
 /** Encodes the operations of some replicas, each from the given number on. */

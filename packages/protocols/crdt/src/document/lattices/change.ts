@@ -32,9 +32,9 @@ export class Change {
     );
   }
 
-  /** Whether it ends with the removal of a record key. */
+  /** Whether it has the removal of a record key. */
   get removesKey(): boolean {
-    return (this.deltas.at(-1)?.[1] as Sweep | undefined)?.isOfKey === true;
+    return this.deltas.some(([, delta]) => (delta as Sweep).isOfKey);
   }
 
   /** The size if it is at most `max`. Otherwise, the result may be any number above `max`. */
