@@ -259,3 +259,18 @@ test("discarding history at any time does not change trees on any replica [slow]
   );
   t.true(forgotten > 10, `${forgotten}`);
 });
+
+test("history is discarded although a tree has too many old moves for one delta [slow]", (t) => {
+  const outline = schema.map({ tree: schema.movableTree() });
+  const ann = createDocument(outline, { replica: "ann" });
+  ann.transact(({ tree }) => {
+    tree.move("parent");
+    for (let at = 0; at < 17_000; at++)
+      for (const to of ["parent", undefined, "parent"]) tree.move(`${at}`, to);
+  });
+  const bob = createDocument(outline, { replica: "bob" });
+  bob.apply(ann.forgetForAll()!);
+  bob.apply(ann.updateSince(bob.version()));
+  t.deepEqual(bob.version(), ann.version());
+  t.is(bob.root.tree.children("parent").length, 17_000);
+});
