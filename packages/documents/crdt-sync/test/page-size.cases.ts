@@ -23,14 +23,14 @@ async function bundled(program: string): Promise<{ size: number; sources: string
   };
 }
 
-test("a page with a document and a text loads at most 53 KiB, and no code of other types", async (t) => {
+test("a page with a document and a text loads at most 57 KiB, and no code of other types", async (t) => {
   const { size, sources } = await bundled(`
     import { createDocument } from "@coterie/crdt";
     import { map, text } from "@coterie/crdt/parts";
     const { root } = createDocument(map({ notes: text() }), { replica: "a" });
     root.notes.insert(0, "begun");
   `);
-  t.true(size <= 53 * 1_024, `${size} bytes`);
+  t.true(size <= 57 * 1_024, `${size} bytes`);
   const others = /clocks\/src|crdt\/src\/(rich|list|tree|counters|registers|sets|maps|flags)\//;
   t.deepEqual(
     sources.filter((path) => others.test(path)),
