@@ -188,9 +188,9 @@ const writers: Record<string, (file?: Uint8Array) => Writer> = {
 };
 
 for (const [name, open] of Object.entries(writers))
-  test(`${name}: writers with one label restart from older files, and every edit that was kept survives once`, (t) => {
+  test(`${name}: writers with one label restart from older files, and every edit that was kept survives once`, async (t) => {
     const what = fc.constantFrom("write", "write", "sync", "sync", "save", "restart");
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(what, fc.nat(2), fc.nat()), { maxLength: 40, size: "max" }), (script) => {
         const nodes = [0, 1, 2].map(() => ({ writer: open(), known: new Set<string>() }));
         const files: { bytes?: Uint8Array; known: Set<string> }[] = [{ known: new Set() }];

@@ -9,14 +9,13 @@ import { assign } from "./assign/plan.ts";
 import { latticeAccess } from "./contents/writing.ts";
 import type { DocumentState, OpenOptions } from "./document-state.ts";
 import type { DocumentListener } from "./events.ts";
-import { ownUpdate, updateFrom, updateSince } from "./exchange/outgoing.ts";
+import { catchingUp, ownUpdate, updateFrom, updateSince } from "./exchange/outgoing.ts";
 import { applyWaiting, openState, receiveUpdate } from "./exchange/receive-update.ts";
 import { epochOf } from "./forgetting/epoch-of.ts";
 import { beginEpoch, beginEpochForAll } from "./forgetting/new-epoch.ts";
 import { reload } from "./forgetting/reload.ts";
 import { encodeDocument } from "./formats/document.ts";
 import { changesBetween, readingAt } from "./history/time-travel.ts";
-import { latticePlugin } from "./lattices/lattice-plugin.ts";
 import type { DocumentEncodeOptions } from "./options.ts";
 import type { Schema } from "./schema/schema.ts";
 import { checkDocumentVersion, type DocumentVersion } from "./version.ts";
@@ -124,7 +123,7 @@ export class DocumentReplica {
 
   summary(): Uint8Array | undefined {
     this.#assertClosed();
-    return latticePlugin.provided?.summaryOf(this.#state.contents.lattices, this.#state.history);
+    return catchingUp.provided?.summaryOf(this.#state.contents.lattices, this.#state.history);
   }
 
   apply(bytes: Uint8Array): ApplyReport {

@@ -1,4 +1,5 @@
 import { enableWinsFlag } from "../flags/flags.ts";
+import { legacyLattices } from "../legacy/keyed.ts";
 import { KeyedLattices, readShortChange } from "../legacy/keyed-lattices.ts";
 import { pairMoves } from "./assign/hidden-moves.ts";
 import { movePairing } from "./assign/plan.ts";
@@ -9,14 +10,19 @@ import { dropRemovedKeys } from "./contents/removed-keys.ts";
 import { latticeAccess } from "./contents/writing.ts";
 import { markShape } from "./entries/entry.ts";
 import { listOrders } from "./events.ts";
+import { catchingUp } from "./exchange/outgoing.ts";
 import { readSummary, stateSince, summaryOf } from "./exchange/summary.ts";
 import { bytesOf, readChange, writeChange } from "./formats/change.ts";
 import { DeletedParts } from "./formats/deleted-parts.ts";
+import { latticeFiles } from "./formats/document.ts";
+import { latticeFormat } from "./formats/lattice-format.ts";
 import { Packer } from "./formats/packer.ts";
 import { Packing } from "./formats/packing.ts";
+import { deletedParts } from "./formats/parts.ts";
 import { checkHistory, readPastChanges, writePastChanges } from "./formats/past-changes.ts";
 import { decodeState, encodeState, readState, writeState } from "./formats/state.ts";
 import { addToBatch, changesOf } from "./lattices/batches.ts";
+import { changeEncoder } from "./lattices/change.ts";
 import { latticeChange, latticeChanges } from "./lattices/lattice-changes.ts";
 import { latticePlugin } from "./lattices/lattice-plugin.ts";
 import { Lattices, mutate } from "./lattices/lattices.ts";
@@ -45,26 +51,21 @@ export function includeLattices(): void {
   movePairing.provided = pairMoves;
   listOrders.provided = orderEvents;
   markShape.provided = shapeOf(presence);
-  latticePlugin.provided = {
-    lattices: (shape, top) => new Lattices(shape, top),
-    writeChange,
-    readChange,
-    bytesOf,
-    writeState,
-    readState,
-    encodeState,
-    decodeState,
+  changeEncoder.provided = bytesOf;
+  latticeFormat.provided = { writeChange, readChange, writeState, readState };
+  latticeFiles.provided = {
     writePastChanges,
     readPastChanges,
     checkHistory,
-    resultOf,
-    readSummary,
-    DeletedParts,
-    KeyedLattices,
-    readShortChange,
     packer: (contents, reader) => new Packer(new Packing(contents, reader)),
-    summaryOf,
-    stateSince,
+  };
+  deletedParts.provided = DeletedParts;
+  catchingUp.provided = { resultOf, summaryOf, readSummary, stateSince };
+  legacyLattices.provided = { KeyedLattices, readShortChange };
+  latticePlugin.provided = {
+    lattices: (shape, top) => new Lattices(shape, top),
+    encodeState,
+    decodeState,
     recordValue,
     dropEmpty(top) {
       forgetCounts(top);

@@ -15,7 +15,9 @@ import { dotsFor } from "../document/schema/stored-codecs.ts";
 import { CorruptBytesError } from "../errors.ts";
 import { bytes as block, integer, json, number, text } from "../kernel/codec.ts";
 import { readDot } from "../kernel/dots.ts";
-import { type Encoded, type Keyed, placeWith } from "./keyed.ts";
+import type { Keyed } from "./keyed.ts";
+import type { Encoded } from "./keyed-lattices.ts";
+import { placeWith } from "./places.ts";
 
 /** Of the codecs with the same layout, the more general one comes first. */
 const latticeKinds = (): number[] =>

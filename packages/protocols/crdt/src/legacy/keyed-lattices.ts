@@ -14,7 +14,13 @@ import { Delta } from "../kernel/causal.ts";
 import { decodeCausalContext } from "../kernel/context.ts";
 import type { Causal } from "../kernel/dot-store.ts";
 import { readDot } from "../kernel/dots.ts";
-import type { Encoded, Place, Places } from "./keyed.ts";
+import type { Place, Places } from "./places.ts";
+
+/** A state or a change of lattices. */
+export interface Encoded {
+  readonly bytes: Uint8Array;
+  lengths?: readonly number[];
+}
 
 export class KeyedLattices {
   readonly #places: Places;

@@ -13,26 +13,26 @@ import { Reader } from "../bytes/reader.ts";
 import type { Contents } from "../document/contents/contents.ts";
 import { sequenceOptionsOf } from "../document/contents/sequences.ts";
 import type { Entry } from "../document/entries/entry.ts";
-import { below, namesOf, UnknownPartError } from "../document/entries/key-lookup.ts";
+import { UnknownPartError } from "../document/entries/key-lookup.ts";
 import type { Epoch } from "../document/epoch.ts";
 import { Feature } from "../document/feature.ts";
-import type { DecodeOptions, Stored } from "../document/formats/document.ts";
 import { DOCUMENT, UPDATE } from "../document/formats/head.ts";
+import { forReceived } from "../document/formats/lattice-format.ts";
+import type { Operations, Section, Update } from "../document/formats/outline.ts";
 import { storedPart } from "../document/formats/parts.ts";
 import { readSections } from "../document/formats/runs.ts";
-import type { Operations, Section, Update } from "../document/formats/update.ts";
+import type { DecodeOptions, Stored } from "../document/formats/stored.ts";
 import type { Run } from "../document/history/history.ts";
-import { latticePlugin, receivedLattices } from "../document/lattices/lattice-plugin.ts";
+import { latticePlugin } from "../document/lattices/lattice-plugin.ts";
 import { type AnyLattices, eventsIn, type LatticeState } from "../document/lattices/lattices.ts";
-import { checkRoot, fieldFor } from "../document/schema/hidden-fields.ts";
 import { decodeKinds, type Kinds } from "../document/schema/kinds.ts";
-import { isCustom, unknownCodec } from "../document/schema/signature.ts";
-import { codecFor, type Layout, ownCodec } from "../document/schema/stored-codecs.ts";
+import { codecFor } from "../document/schema/stored-codecs.ts";
 import { readVersion } from "../document/version.ts";
 import { CorruptBytesError, InvalidUpdateError } from "../errors.ts";
-import type { Codec } from "../kernel/codec.ts";
 import { type Compression, inflate } from "../sequence/formats/body.ts";
 import type { Version } from "../sequence/version.ts";
+import type { Encoded, KeyedLattices, readShortChange } from "./keyed-lattices.ts";
+import { Places } from "./places.ts";
 
 const KEYED_FORMAT = 3;
 const LENGTHS_FORMAT = 7;
@@ -42,12 +42,6 @@ const KINDS_KEY = "[0]";
 
 const [WITH_BASE, WITH_STATE] = [1, 2];
 const [COMPRESSED, WITH_HISTORY] = [1, 2];
-
-/** A state or a change of lattices. */
-export interface Encoded {
-  readonly bytes: Uint8Array;
-  lengths?: readonly number[];
-}
 
 export interface Keyed {
   readonly epoch: Epoch;
@@ -60,6 +54,11 @@ export interface Keyed {
   readonly changes: ReadonlyMap<Run, Encoded>;
   kinds: Kinds | undefined;
 }
+
+export const legacyLattices: Feature<{
+  readonly KeyedLattices: typeof KeyedLattices;
+  readonly readShortChange: typeof readShortChange;
+}> = new Feature();
 
 /** Only a program with all types of parts can tell which of them the bytes of 0.3.0 fit. */
 export const kindInference: Feature<(keyed: Keyed, top: Entry) => Kinds | undefined> = new Feature();
@@ -120,55 +119,6 @@ function readBody(outer: Reader, isDocument: boolean, compression: Compression |
   };
 }
 
-/** A guess for the values of a custom codec that the program lacks: most write a length and that many bytes. */
-const asBlock: Codec<unknown> = {
-  write() {},
-  read(reader) {
-    try {
-      return reader.block();
-    } catch (cause) {
-      throw new UnknownPartError("a field with a custom codec", { cause });
-    }
-  },
-};
-
-/** A part, and how its writer has stored the values. */
-export interface Place {
-  readonly entry: Entry;
-  readonly layout: Layout;
-}
-
-export function placeWith(entry: Entry, signature: number | undefined): Place {
-  return { entry, layout: signature === undefined || isCustom(signature) ? asBlock : signature };
-}
-
-/** Finds the parts for a writer's keys, and adds the hidden fields. */
-export class Places {
-  readonly #lattices: AnyLattices;
-  readonly #kinds: Kinds | undefined;
-  /** The last part whose codec the program lacks. */
-  guessed: Entry | undefined;
-
-  constructor(lattices: AnyLattices, kinds: Kinds | undefined) {
-    this.#lattices = lattices;
-    this.#kinds = kinds;
-    if (kinds) checkRoot(lattices, kinds.signature);
-  }
-
-  at(key: string): Place {
-    let [at, kinds]: [Entry | undefined, Kinds | undefined] = [this.#lattices.top, this.#kinds];
-    for (const name of namesOf(key)) {
-      const isField: boolean = name !== 0 && at.shape.values === undefined;
-      if (isField) kinds = kinds?.fields.get(name as string);
-      at = isField && kinds ? fieldFor(this.#lattices, at, name as string, kinds.signature) : below(at, name);
-      if (at === undefined) throw new UnknownPartError(key);
-    }
-    if (!at.shape.isPart) throw new InvalidUpdateError(`this document's schema has no part at ${key}`);
-    if (ownCodec(at.shape) === unknownCodec) this.guessed = at;
-    return placeWith(at, kinds?.signature);
-  }
-}
-
 /** Calls `read`, which must change nothing but the shape. Without kinds, it may be repeated with inferred ones. */
 function withPlaces<T>(keyed: Keyed, lattices: AnyLattices, read: (places: Places) => T): T {
   const places = new Places(lattices, keyed.kinds);
@@ -188,7 +138,7 @@ function stateIn(
   lattices: AnyLattices,
 ): LatticeState | undefined {
   if (!state?.bytes.length) return undefined;
-  if (latticePlugin.provided) return new latticePlugin.provided.KeyedLattices(places).state(state);
+  if (legacyLattices.provided) return new legacyLattices.provided.KeyedLattices(places).state(state);
   lattices.readContext(new Reader(state.bytes).block());
   return undefined;
 }
@@ -201,7 +151,7 @@ function sectionsIn(
 ): Section[] {
   const local = (run: Run): Run => {
     const change = changes.get(run);
-    const delta = change && new (receivedLattices().KeyedLattices)(places).change(change);
+    const delta = change && new (forReceived(legacyLattices).KeyedLattices)(places).change(change);
     return { ...run, part: run.part && keys.get(run.part)!, delta };
   };
   return sections.map((section) => ({ ...section, runs: section.runs.map(local) }));

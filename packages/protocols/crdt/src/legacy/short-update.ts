@@ -13,22 +13,18 @@ import { Reader } from "../bytes/reader.ts";
 import type { Entry } from "../document/entries/entry.ts";
 import { below, UnknownPartError } from "../document/entries/key-lookup.ts";
 import { checkedId, UPDATE, useIds } from "../document/formats/head.ts";
-import {
-  idOfDigest,
-  type Known,
-  type Operations,
-  type UnknownReplica,
-  type Update,
-} from "../document/formats/update.ts";
+import { forReceived } from "../document/formats/lattice-format.ts";
+import type { Known, Operations, UnknownReplica, Update } from "../document/formats/outline.ts";
+import { idOfDigest } from "../document/formats/update.ts";
 import type { Run } from "../document/history/history.ts";
-import { receivedLattices } from "../document/lattices/lattice-plugin.ts";
 import type { AnyLattices } from "../document/lattices/lattices.ts";
 import { checkRoot, fieldFor } from "../document/schema/hidden-fields.ts";
 import { codecFor } from "../document/schema/stored-codecs.ts";
 import { checkReceivedReplica } from "../document/version.ts";
 import { CorruptBytesError, InvalidUpdateError } from "../errors.ts";
 import { readDigest } from "../sequence/replicas.ts";
-import { COMPACT_FORMAT, type Place, placeWith } from "./keyed.ts";
+import { COMPACT_FORMAT, legacyLattices } from "./keyed.ts";
+import { type Place, placeWith } from "./places.ts";
 
 const SHORT_FORMAT = 5;
 const [PART, LEAVE, MARK, ROOT] = [0, 2, 3, 7];
@@ -67,7 +63,7 @@ export function decodeShort(bytes: Uint8Array, { contents, history }: Known): Up
   for (let next = from; reader.left > 0; next += runs.at(-1)!.size) {
     const head = reader.uint();
     if (head % 2 === 1) {
-      const delta = receivedLattices().readShortChange(reader, nextPlace, (head - 1) / 2);
+      const delta = forReceived(legacyLattices).readShortChange(reader, nextPlace, (head - 1) / 2);
       runs.push({ from: next, size: 1, part: undefined, seq: 0, delta });
       continue;
     }

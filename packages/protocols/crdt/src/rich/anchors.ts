@@ -1,33 +1,10 @@
-import { firstAtLeast, firstIndex, getOrCreate } from "../collections.ts";
-import type { ElementId } from "../sequence/content.ts";
+import { firstIndex } from "../collections.ts";
 import type { Cursor } from "../sequence/cursor.ts";
 import { insertedBefore } from "../sequence/history/time-travel.ts";
 import type { Sequence } from "../sequence/sequence.ts";
+import type { Borders } from "./borders.ts";
 import type { Anchor } from "./mark.ts";
 import type { RichUnits } from "./rich-units.ts";
-
-/** Elements that have an anchor right after them. */
-export class Borders {
-  /** The sorted sequence numbers of each replica id. */
-  readonly #seqs = new Map<string, number[]>();
-
-  get isEmpty(): boolean {
-    return this.#seqs.size === 0;
-  }
-
-  add({ replica, seq }: ElementId): void {
-    const seqs = getOrCreate(this.#seqs, replica, () => []);
-    const at = firstAtLeast(seqs, seq);
-    if (seqs[at] !== seq) seqs.splice(at, 0, seq);
-  }
-
-  /** The last border in `[from, to)`, if any. */
-  last(replica: string, from: number, to: number): number | undefined {
-    const seqs = this.#seqs.get(replica);
-    const last = seqs?.[firstAtLeast(seqs, to) - 1];
-    return last !== undefined && last >= from ? last : undefined;
-  }
-}
 
 /** The anchor at the place of a cursor. */
 export function anchorOf({ side, replica, seq }: Cursor): Anchor {

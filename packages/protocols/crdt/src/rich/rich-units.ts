@@ -2,7 +2,7 @@ import type { Reader } from "../bytes/reader.ts";
 import type { Writer } from "../bytes/writer.ts";
 import type { ElementId } from "../sequence/content.ts";
 import { Units } from "../text/units.ts";
-import { Borders } from "./anchors.ts";
+import { Borders } from "./borders.ts";
 import { type Anchor, digestOf, ERASED, hasContent, kindOf, MARK, type Mark, mark, NOTHING } from "./mark.ts";
 
 /** A mark in the text. If two marks have equal times, the higher writer id wins, and then the later position. */

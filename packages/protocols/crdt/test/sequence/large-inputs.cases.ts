@@ -21,8 +21,8 @@ test("updates behind a lost one are held once, and reported as one range", (t) =
   t.is(bob.pendingBytes, 0);
 });
 
-test("a deep tree knows which nodes are connected, while its nodes move", (t) => {
-  fc.assert(
+test("a deep tree knows which nodes are connected, while its nodes move", async (t) => {
+  await fc.assert(
     fc.property(fc.array(fc.tuple(fc.nat(70), fc.nat(75)), { minLength: 30 }), (moves) => {
       const tree = movableTree.bottom();
       for (let at = 0; at < 60; at++) movableTree.move(tree, "ann", `n${at}`, at === 0 ? "" : `n${at - 1}`);
@@ -42,11 +42,11 @@ test("a deep tree knows which nodes are connected, while its nodes move", (t) =>
   );
 });
 
-test("hundreds of marks with the same end give the formatting that their history gives", (t) => {
+test("hundreds of marks with the same end give the formatting that their history gives", async (t) => {
   const marks = { link: "none", left: "before", wide: "both" } as const;
   const names = ["bold", "color", "link", "left", "wide", "note:"];
   const edits = fc.array(fc.tuple(fc.nat(9), fc.nat(), fc.nat()), { minLength: 300, maxLength: 300 });
-  fc.assert(
+  await fc.assert(
     fc.property(edits, (script) => {
       const texts = ["ann", "bob"].map((replica) => createRichText({ replica, marks }));
       const undos = texts.map((text) => text.trackUndo());

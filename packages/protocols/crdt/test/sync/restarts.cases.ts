@@ -34,12 +34,12 @@ test("repeated acknowledgements of an earlier incarnation do not count for the r
   t.deepEqual([...bob.state], ["draft"]);
 });
 
-test("once any message of a restarted peer has arrived, no late message keeps it from catching up", (t) => {
+test("once any message of a restarted peer has arrived, no late message keeps it from catching up", async (t) => {
   const step = fc.tuple(
     fc.constantFrom("add", "offer", "greet", "restart", "toAnn", "toAnn", "toBob"),
     fc.nat(),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40, size: "max" }), (script) => {
       const ann = createDeltaSync(set);
       let bob = createDeltaSync(set);

@@ -196,12 +196,12 @@ test("a copy follows an epoch that version 1 has begun, and then erases the same
   t.false(has(server.encode(), "last"));
 });
 
-test("replicas that edit, undo and discard history converge, and keep only the values that they show", (t) => {
+test("replicas that edit, undo and discard history converge, and keep only the values that they show", async (t) => {
   const steps = fc.array(fc.tuple(fc.nat(2), fc.nat(13), fc.nat(), fc.integer({ min: 1, max: 5 })), {
     minLength: 60,
     maxLength: 60,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (script) => {
       const world = ["ann", "bob", "cy"].map((replica) => createDocument(board, { replica }));
       const undos = world.map((document) => document.trackUndo());

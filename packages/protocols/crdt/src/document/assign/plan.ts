@@ -8,10 +8,10 @@ import { Feature } from "../feature.ts";
 import type { TextView } from "../schema/schema.ts";
 import { viewOf } from "../views/views.ts";
 import type { Assignment, Moves, ValuePath, Write } from "./assignment.ts";
-import type { pairMoves } from "./hidden-moves.ts";
 
 /** Is `pairMoves` in programs with lattices. */
-export const movePairing: Feature<typeof pairMoves> = new Feature();
+export const movePairing: Feature<(writing: Writing, moves: Moves, mayRefuse: boolean) => void> =
+  new Feature();
 
 /** Validates a whole value first, and then writes the difference in one transaction. */
 export function assign(writing: Writing, rest: ValuePath, value: unknown, skipsRefused = false): void {

@@ -10,9 +10,9 @@ import type { Entry } from "../entries/entry.ts";
 import type { Epoch } from "../epoch.ts";
 import type { Events } from "../events.ts";
 import { asFirstInsertion } from "../formats/operations.ts";
-import type { Operations, Section, Update } from "../formats/update.ts";
+import type { Operations, Section, Update } from "../formats/outline.ts";
 import { countOf, type History, type Run } from "../history/history.ts";
-import type { Change } from "../lattices/change.ts";
+import { type Change, changeEncoder } from "../lattices/change.ts";
 import { latticePlugin } from "../lattices/lattice-plugin.ts";
 import type { LatticeState } from "../lattices/lattices.ts";
 
@@ -193,7 +193,7 @@ function isSameChange(mine: Run, theirs: Run): boolean {
   if (mine.part !== theirs.part) return false;
   if (mine.part !== undefined) return mine.seq - mine.from === theirs.seq - theirs.from;
   if (mine.delta?.isResult !== false || theirs.delta?.isResult !== false) return true;
-  const { bytesOf } = latticePlugin.required;
+  const bytesOf = changeEncoder.required;
   return theirs.delta.deltas.length > 0 && areEqual(bytesOf(mine.delta), bytesOf(theirs.delta));
 }
 

@@ -1,4 +1,4 @@
-import type { Update } from "../formats/update.ts";
+import type { Update } from "../formats/outline.ts";
 import { latticePlugin } from "../lattices/lattice-plugin.ts";
 import { type Replica, stage } from "./exchange.ts";
 

@@ -1,6 +1,6 @@
 import type { DocumentState } from "../document-state.ts";
 import { checkedHistory, readDocument, useKeys } from "../formats/document.ts";
-import type { Operations, Update } from "../formats/update.ts";
+import type { Operations, Update } from "../formats/outline.ts";
 import { isSingle, missingAt } from "./outgoing.ts";
 
 /**

@@ -1,13 +1,23 @@
 /** Chooses what an update has: the single changes of lattices, their result, or a part of the state. */
 import { HistoryForgottenError } from "../../errors.ts";
 import { covers, type Version } from "../../sequence/version.ts";
+import { Feature } from "../feature.ts";
 import type { Decoded } from "../formats/document.ts";
-import { encodeUpdate, type Outline } from "../formats/update.ts";
+import type { Outline } from "../formats/outline.ts";
+import { encodeUpdate } from "../formats/update.ts";
 import { countOf, type Run } from "../history/history.ts";
-import { latticePlugin } from "../lattices/lattice-plugin.ts";
+import type { resultOf } from "../lattices/result.ts";
 import type { DocumentVersion } from "../version.ts";
 import type { Replica } from "./exchange.ts";
-import type { Summary } from "./summary.ts";
+import type { readSummary, Summary, stateSince, summaryOf } from "./summary.ts";
+
+/** The code that shortens the changes of lattices, in programs that have any. */
+export const catchingUp: Feature<{
+  readonly resultOf: typeof resultOf;
+  readonly summaryOf: typeof summaryOf;
+  readonly readSummary: typeof readSummary;
+  readonly stateSince: typeof stateSince;
+}> = new Feature();
 
 /** Joining this number of changes is cheap in any document. Beyond it, a look at all lattices may be cheaper. */
 const CHANGES_MIN = 64;
@@ -52,7 +62,7 @@ export function updateFrom(replica: Replica, firsts: Version, causes: Version): 
 
 /** Encodes the operations that a replica at a version lacks. Throws the same errors as `missingAt`. */
 export function updateSince(replica: Replica, version: DocumentVersion, bytes?: Uint8Array): Uint8Array {
-  const summary = bytes && latticePlugin.provided?.readSummary(bytes, version.seen);
+  const summary = bytes && catchingUp.provided?.readSummary(bytes, version.seen);
   const keepsHistory = summary?.keepsHistory ?? replica.history.base !== undefined;
   return encoded(replica, missingAt(replica, version), keepsHistory, summary?.sums && summary);
 }
@@ -97,13 +107,13 @@ function encoded(replica: Replica, update: Outline, keepsChanges: boolean, summa
   const count = countOf(changes);
   const isFew = count <= CHANGES_MIN || EVENTS_PER_CHANGE * count <= context.size;
   if (isFew && changes.every(({ delta }) => delta)) {
-    const result = latticePlugin.required.resultOf(new Set(changes.map(({ delta }) => delta!)));
+    const result = catchingUp.required.resultOf(new Set(changes.map(({ delta }) => delta!)));
     if (result) return encodeUpdate(replica, { ...update, result });
   }
   const known = new Map(context.vector.ids.map((id) => [id, context.vector.get(id)]));
   for (const { replica: id, from, runs } of update.sections)
     if (runs.some(({ part }) => part === undefined)) known.set(id, history.lastDotAt(id, from));
-  const state = latticePlugin.required.stateSince(contents.lattices, known, summary);
+  const state = catchingUp.required.stateSince(contents.lattices, known, summary);
   // With a summary, the state omits removals that the reader has, so a replica to which it is forwarded needs all of that.
   return encodeUpdate(replica, { ...update, causes: summary?.seen ?? update.causes, state });
 }

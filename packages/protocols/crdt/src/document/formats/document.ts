@@ -10,28 +10,38 @@ import { Writer } from "../../bytes/writer.ts";
 import { CorruptBytesError, InvalidUpdateError } from "../../errors.ts";
 import { COMPACT_FORMAT, readKeyedDocument } from "../../legacy/keyed.ts";
 import { type Compression, inflate, sealBody } from "../../sequence/formats/body.ts";
-import type { SequenceOptions } from "../../sequence/options.ts";
 import { writeVersion } from "../../sequence/version.ts";
 import type { Contents } from "../contents/contents.ts";
 import { type SequencePart, sequenceOptionsOf } from "../contents/sequences.ts";
 import type { Epoch } from "../epoch.ts";
 import type { Replica } from "../exchange/exchange.ts";
+import { Feature } from "../feature.ts";
 import { type Base, History, type Run } from "../history/history.ts";
 import { PackedRuns } from "../history/packed-runs.ts";
-import { encodedLattices, latticePlugin } from "../lattices/lattice-plugin.ts";
-import type { LatticeState } from "../lattices/lattices.ts";
+import { encodedLattices } from "../lattices/lattice-plugin.ts";
 import type { DocumentEncodeOptions } from "../options.ts";
 import { addHidden, hasSuffixes } from "../schema/hidden-fields.ts";
 import { decodeKinds, encodeKinds } from "../schema/kinds.ts";
 import { BASE, readVersion } from "../version.ts";
 import { DOCUMENT, FORMAT } from "./head.ts";
+import type { Section } from "./outline.ts";
+import type { Packer } from "./packer.ts";
 import type { Packing } from "./packing.ts";
 import { kindsInUse, PartsCollector, PartsReader, writeParts } from "./parts.ts";
+import type { checkHistory, readPastChanges, writePastChanges } from "./past-changes.ts";
 import { readSections, writeSections } from "./runs.ts";
-import type { Section } from "./update.ts";
+import type { DecodeOptions, Stored } from "./stored.ts";
 
 export const COMPRESSED = 1;
 export const WITH_HISTORY = 2;
+
+/** The code for files that only programs with lattices have. */
+export const latticeFiles: Feature<{
+  readonly writePastChanges: typeof writePastChanges;
+  readonly readPastChanges: typeof readPastChanges;
+  readonly checkHistory: typeof checkHistory;
+  packer(contents: Contents, reader: PartsReader): Packer;
+}> = new Feature();
 
 /** Packed keys stay packed. */
 export function encodeDocument(
@@ -56,7 +66,7 @@ export function encodeDocument(
     const past = new Writer();
     writeVersion(past, base.seen);
     past.block(base.lattices ?? new Uint8Array(0));
-    latticePlugin.provided?.writePastChanges(past, contents, sections);
+    latticeFiles.provided?.writePastChanges(past, contents, sections);
     writer.uint(past.length);
     writer.append(past);
   }
@@ -66,26 +76,9 @@ export function encodeDocument(
   return sealBody([DOCUMENT, FORMAT, flags], writer.bytes(), compression);
 }
 
-export interface DecodeOptions extends SequenceOptions {
-  readonly compression?: Compression;
-  readonly historyBytesMax: number;
-}
-
 export interface Decoded {
   readonly history: History;
   readonly epoch: Epoch;
-}
-
-/** A file that was read for a document, but not yet taken into it. In its runs, the index of a part stands for its key. */
-export interface Stored {
-  readonly epoch: Epoch;
-  readonly sections: readonly Section[];
-  readonly parts: readonly SequencePart[];
-  readonly state: LatticeState | undefined;
-  /** The start of its history. */
-  readonly base?: Base | undefined;
-  /** Has taken the parts already, and keeps their runs. */
-  readonly packed?: { readonly packing: Packing; readonly runs: Uint8Array } | undefined;
 }
 
 /** Decodes a document into empty `contents`. Throws CorruptBytesError, InvalidUpdateError or LimitExceededError. */
@@ -111,7 +104,7 @@ export function decodeInto(contents: Contents, bytes: Uint8Array, options: Decod
   if (!options.history) return { history: numbered, epoch };
   // If no history was stored, it begins with the current state.
   numbered.base = stored.base ?? { seen: numbered.version(), lattices: encodedLattices(contents.lattices) };
-  if (stored.base) latticePlugin.provided?.checkHistory(contents, stored.base, stored.sections);
+  if (stored.base) latticeFiles.provided?.checkHistory(contents, stored.base, stored.sections);
   return { history: numbered, epoch };
 }
 
@@ -138,7 +131,7 @@ export function readDocument(
   // Packing reads each entry only once.
   const packs = mayPack && context && contents.packsFrom !== Infinity && !hasSuffixes(kinds);
   if (packs) contents.lattices.merge({ context, stores: [] });
-  const packer = packs ? latticePlugin.required.packer(contents, reader) : undefined;
+  const packer = packs ? latticeFiles.required.packer(contents, reader) : undefined;
   const collector = new PartsCollector(contents, reader, context);
   reader.read(body, contents.top, kinds, packer ?? collector);
   const { parts } = packer ?? collector;
@@ -166,7 +159,7 @@ export function openDocument(
 
 function readHistory(past: Reader, contents: Contents, sections: readonly Section[]): Base {
   const [seen, lattices] = [readVersion(past), new Uint8Array(past.block())];
-  latticePlugin.provided?.readPastChanges(past, contents, sections);
+  latticeFiles.provided?.readPastChanges(past, contents, sections);
   past.finish();
   return { seen, lattices: lattices.length > 0 ? lattices : undefined };
 }

@@ -22,7 +22,7 @@ import type { Entry } from "../entries/entry.ts";
 import type { Run } from "../history/history.ts";
 import { codecOf } from "../schema/signature.ts";
 import { codecFor } from "../schema/stored-codecs.ts";
-import type { Operations } from "./update.ts";
+import type { Operations } from "./outline.ts";
 
 /** One operation of the run's writer, which has the size of the run. */
 const SINGLE = 0;

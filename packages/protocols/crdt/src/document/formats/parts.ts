@@ -17,7 +17,7 @@ import type { Contents } from "../contents/contents.ts";
 import { decodedPart, insertedPart, kindOf, type SequencePart } from "../contents/sequences.ts";
 import type { Entry } from "../entries/entry.ts";
 import { isPacked, type PackedKey, storedKeys } from "../entries/packed-keys.ts";
-import { latticePlugin } from "../lattices/lattice-plugin.ts";
+import { Feature } from "../feature.ts";
 import { checkStore, isBottom } from "../lattices/lattices.ts";
 import { localName } from "../schema/hidden-fields.ts";
 import { addKinds, bareKinds, type Kinds } from "../schema/kinds.ts";
@@ -26,6 +26,9 @@ import { isMap } from "../schema/signature.ts";
 import { codecFor, dotsFor, type Layout } from "../schema/stored-codecs.ts";
 import type { DeletedParts } from "./deleted-parts.ts";
 import { readIds, useIds, writeWithIds } from "./head.ts";
+
+/** Only programs with records have deleted items. */
+export const deletedParts: Feature<typeof DeletedParts> = new Feature();
 
 /** Also the encoding of every empty store. */
 const ABSENT = 0;
@@ -208,7 +211,7 @@ export class PartsReader {
   constructor(reader: Reader, options: SequenceOptions) {
     this.#ids = readIds(reader);
     this.#options = options;
-    this.#deleted = latticePlugin.provided && new latticePlugin.provided.DeletedParts(options);
+    this.#deleted = deletedParts.provided && new deletedParts.provided(options);
   }
 
   readerOf(bytes: Uint8Array, end?: number): Reader {

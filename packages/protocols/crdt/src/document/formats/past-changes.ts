@@ -9,9 +9,9 @@ import type { Base } from "../history/history.ts";
 import type { Change } from "../lattices/change.ts";
 import { inOrder, readChange, writeChange } from "./change.ts";
 import { readIds, writeWithIds } from "./head.ts";
+import type { Section } from "./outline.ts";
 import { PathReader, PathWriter } from "./relative-paths.ts";
 import { encodeState } from "./state.ts";
-import type { Section } from "./update.ts";
 
 const latticeRuns = (sections: readonly Section[]) =>
   sections.flatMap(({ runs }) => runs.filter(({ part }) => part === undefined));

@@ -9,7 +9,7 @@ import { Writer } from "../../bytes/writer.ts";
 import { InvalidUpdateError } from "../../errors.ts";
 import type { Run } from "../history/history.ts";
 import { readReplica } from "../version.ts";
-import type { Section } from "./update.ts";
+import type { Section } from "./outline.ts";
 
 /** With `joinsChanges`, consecutive runs of lattice changes become one. */
 export function writeSections(

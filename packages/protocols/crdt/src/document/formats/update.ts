@@ -11,21 +11,18 @@ import { readName, writeName } from "../../bytes/names.ts";
 import { openSealed, type Reader } from "../../bytes/reader.ts";
 import { Writer } from "../../bytes/writer.ts";
 import { CorruptBytesError, InvalidUpdateError } from "../../errors.ts";
-import type { Codec } from "../../kernel/codec.ts";
-import type { PartOperations } from "../../sequence/exchange/stage.ts";
 import { AMBIGUOUS, type Replicas, readDigest, writeDigest } from "../../sequence/replicas.ts";
 import { type Version, writeVersion } from "../../sequence/version.ts";
-import type { Contents } from "../contents/contents.ts";
 import type { SequencePart } from "../contents/sequences.ts";
 import type { Entry } from "../entries/entry.ts";
-import type { Epoch } from "../epoch.ts";
-import type { History, Run } from "../history/history.ts";
+import type { Run } from "../history/history.ts";
 import type { Change } from "../lattices/change.ts";
-import { latticePlugin, receivedLattices } from "../lattices/lattice-plugin.ts";
-import type { LatticeState, OutgoingState } from "../lattices/lattices.ts";
+import type { LatticeState } from "../lattices/lattices.ts";
 import { BASE, checkReceivedReplica, readVersion } from "../version.ts";
 import { checkedId, FORMAT, UPDATE, useIds } from "./head.ts";
+import { forReceived, latticeFormat } from "./lattice-format.ts";
 import { readOperations, writeOperations } from "./operations.ts";
+import type { Known, Operations, Outgoing, Section, UnknownReplica, Update } from "./outline.ts";
 import { PathReader, PathWriter } from "./relative-paths.ts";
 
 const IS_LATER_EPOCH = 1;
@@ -63,57 +60,6 @@ const COUNTED = 2;
 const KINDS = 4;
 
 const noVersion: Version = new Map();
-
-/** One replica's consecutive operations. */
-export interface Section {
-  readonly replica: string;
-  readonly from: number;
-  readonly runs: readonly Run[];
-}
-
-/** The operations of some replicas. They depend on those in `causes`. */
-export interface Outline {
-  readonly epoch: Epoch;
-  readonly withBase: boolean;
-  readonly causes: Version;
-  readonly sections: readonly Section[];
-}
-
-export interface Outgoing extends Outline {
-  /** Whether each reader has all that the first writer had. The update can then refer to that. */
-  readonly isOwn?: boolean;
-  /** One of these replaces the single changes of lattices. */
-  readonly result?: Change | undefined;
-  readonly state?: OutgoingState | undefined;
-}
-
-/** The news of a text or list. */
-export interface Operations {
-  /** Undefined if the update waits for the operation that names the part. */
-  readonly entry: Entry | undefined;
-  /** Either the operations, which may be an update of their own, or the whole part from a file. */
-  readonly operations?: PartOperations | Uint8Array;
-  readonly whole?: SequencePart;
-  /** Reads the values of a list, if the local codec does not. */
-  readonly codec?: Codec<unknown> | undefined;
-}
-
-export interface Update extends Outline {
-  readonly parts: ReadonlyMap<string, Operations>;
-  readonly state?: LatticeState | undefined;
-}
-
-/** What an update refers to. */
-export interface Known {
-  readonly contents: Contents;
-  readonly history: History;
-}
-
-/** A digest of a replica id that matches no known replica, or more than one. */
-export interface UnknownReplica {
-  readonly digest: number;
-  readonly isAmbiguous: boolean;
-}
 
 /** The writer of the last small update. Allocating a buffer takes longer than encoding a keystroke. */
 let spare: Writer | undefined;
@@ -198,8 +144,8 @@ class RunWriter {
       this.#section(section, (result ?? state) !== undefined);
     }
     if (result ?? state) writer.uint(KINDS * (result ? RESULT : STATE) + OTHER);
-    if (result) latticePlugin.required.writeChange(writer, this.#places, result);
-    else if (state) latticePlugin.required.writeState(writer, this.#places, state);
+    if (result) latticeFormat.required.writeChange(writer, this.#places, result);
+    else if (state) latticeFormat.required.writeState(writer, this.#places, state);
   }
 
   #section(section: Section, counts: boolean): void {
@@ -208,7 +154,7 @@ class RunWriter {
     for (const run of section.runs) {
       if (run.part === undefined) {
         if (counts) counted += run.size;
-        else latticePlugin.required.writeChange(writer, this.#places, run.delta!, this.#last);
+        else latticeFormat.required.writeChange(writer, this.#places, run.delta!, this.#last);
         continue;
       }
       if (counted > 0) writer.uint(KINDS * (COUNTED + counted) + OTHER);
@@ -350,7 +296,7 @@ class RunReader {
   }
 
   #change(head: number, isResult = false): Change {
-    return receivedLattices().readChange(
+    return forReceived(latticeFormat).readChange(
       this.#reader,
       this.#places,
       head,
@@ -369,7 +315,7 @@ class RunReader {
       this.#counted.push(this.#add(what - COUNTED, undefined, 0));
     } else {
       const result = what === RESULT ? this.#change(reader.uint(), true) : undefined;
-      if (!result) this.state = receivedLattices().readState(reader, this.#places);
+      if (!result) this.state = forReceived(latticeFormat).readState(reader, this.#places);
       for (const run of this.#counted ?? []) run.delta = result;
       this.#counted = undefined;
       reader.finish();

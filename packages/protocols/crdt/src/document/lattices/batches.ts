@@ -1,5 +1,6 @@
 // The delta of a lattice gets a gap whenever its transaction writes elsewhere. Each merge copies all gaps, and their number is
 // limited. So a long transaction collects its deltas in batches.
+
 import { TooLargeError } from "@coterie/clocks";
 import { getOrCreate } from "../../collections.ts";
 import { LimitExceededError } from "../../errors.ts";
@@ -9,10 +10,8 @@ import type { Causal } from "../../kernel/dot-store.ts";
 import { type AnyMap, isLarge } from "../../kernel/large-map.ts";
 import { keepNames } from "../../kernel/names.ts";
 import type { Entry } from "../entries/entry.ts";
+import type { Deltas } from "./deltas.ts";
 import { Sweep, withSweeps } from "./sweep.ts";
-
-/** The deltas of one change, with their entries. */
-export type Deltas = readonly (readonly [Entry, Causal<unknown>])[];
 
 const BATCH_GAPS_MAX = 128;
 

@@ -1,7 +1,10 @@
 import type { Entry } from "../entries/entry.ts";
-import { latticePlugin } from "./lattice-plugin.ts";
-import type { Deltas } from "./lattices.ts";
+import { Feature } from "../feature.ts";
+import type { Deltas } from "./deltas.ts";
 import type { Sweep } from "./sweep.ts";
+
+/** Encodes a change by itself, in programs with lattices. Equal changes have equal bytes. */
+export const changeEncoder: Feature<(change: Change) => Uint8Array> = new Feature();
 
 /** Minimum size of an entry with its event. */
 const DELTA_BYTES_MIN = 32;
@@ -41,7 +44,7 @@ export class Change {
   sizeWithin(max: number): number {
     const least = DELTA_BYTES_MIN * this.deltas.length;
     if (this.size === undefined && least > max) return least;
-    this.size ??= least + latticePlugin.required.bytesOf(this).length;
+    this.size ??= least + changeEncoder.required(this).length;
     return this.size;
   }
 }

@@ -7,8 +7,8 @@ import type { Causal } from "../../kernel/dot-store.ts";
 import { forgetCounts, noteChange } from "../contents/key-counts.ts";
 import { Entry, visit, visitInOrder } from "../entries/entry.ts";
 import type { Shape } from "../schema/shape.ts";
-import type { Deltas } from "./batches.ts";
 import type { Change } from "./change.ts";
+import type { Deltas } from "./deltas.ts";
 import { SharedContext } from "./shared-context.ts";
 import { isSwept, partsUnder, raise, Sweep } from "./sweep.ts";
 

@@ -1,9 +1,8 @@
 import type { Dot } from "@coterie/clocks";
 import { Delta, eventsOf } from "../../kernel/causal.ts";
 import type { Causal } from "../../kernel/dot-store.ts";
-import { partsOf } from "../contents/reading.ts";
-import type { Entry } from "../entries/entry.ts";
-import type { Deltas } from "./batches.ts";
+import { type Entry, visit } from "../entries/entry.ts";
+import type { Deltas } from "./deltas.ts";
 
 /**
  * A delta whose events are bounds: it removes each writer's dots up to the last one listed, apart from those in its store. The sweep
@@ -62,7 +61,9 @@ export function withSweeps(deltas: Deltas): Deltas {
 
 /** All parts under a key that were written to, and its presence mark. */
 export function partsUnder(key: Entry): Entry[] {
-  return [...partsOf(key), key.mark];
+  const parts: Entry[] = [];
+  visit(key, (part) => parts.push(part));
+  return parts;
 }
 
 /** Whether a part is a lattice with a dot within the bounds. */

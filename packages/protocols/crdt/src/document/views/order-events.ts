@@ -1,17 +1,10 @@
 // The order of a `listOf` reports the ids that readers see. These also depend on the presence marks of its items.
 
 import { frozenSteps } from "../../sequence/events/changes.ts";
-import type { PartChange, SequencePart } from "../contents/sequences.ts";
+import type { SequencePart } from "../contents/sequences.ts";
 import type { Entry } from "../entries/entry.ts";
-import type { Events } from "../events.ts";
+import type { OrderEvents } from "../events.ts";
 import { shownOrder } from "./shown-order.ts";
-
-export interface OrderEvents {
-  /** Replaces the steps of the stored orders among `changes`. */
-  collect(events: Events, changes: Map<SequencePart, PartChange>, touched: Iterable<Entry>): void;
-  /** Lets the next steps of each list start from its current order. */
-  restart(events: Events): void;
-}
 
 export const orderEvents: OrderEvents = {
   collect(events, changes, touched) {
