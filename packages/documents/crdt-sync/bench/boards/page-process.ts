@@ -50,6 +50,8 @@ async function cpuMs(run: () => unknown): Promise<number> {
 async function cost(run: () => unknown): Promise<Figures> {
   const before = await memory();
   const ms = await cpuMs(run);
+  // Node.js does not count the memory that WebAssembly grows.
+  if (name === "loro") return { ms };
   return { ms, mb: ((await memory()).heap - before.heap) / 1e6 };
 }
 
