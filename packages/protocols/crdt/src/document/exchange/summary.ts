@@ -139,6 +139,8 @@ export function stateSince(lattices: AnyLattices, known: Version, summary?: Summ
     const news = isResent ? store : dots.unknownTo(store, context);
     if (!dots.isBottom(news)) stores.push([entry, news]);
   });
+  // The order of a record's keys in memory depends on which of them were unpacked first.
+  stores.sort(([a], [b]) => (a.key < b.key ? -1 : 1));
   const events = new Map<string, number[]>();
   const crowded = new Set<string>();
   for (const id of top.context.vector.ids) {
