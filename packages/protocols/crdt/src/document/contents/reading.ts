@@ -1,4 +1,4 @@
-import type { Entry, ReadablePart } from "../entries/entry.ts";
+import { type Entry, inKeyOrder, type ReadablePart } from "../entries/entry.ts";
 import { partAt } from "../entries/key-lookup.ts";
 import {
   copied,
@@ -129,24 +129,26 @@ export function marksOf(part: Entry): readonly Entry[] {
 }
 
 /** Whether `like` returns true for any part at or below an entry, including presence marks. */
-function holds(entry: Entry, like: (entry: Entry) => boolean): boolean {
+function holds(entry: Entry, like: (entry: Entry) => boolean, isOrdered = false): boolean {
   const { shape, fields, keys } = entry;
   if (shape.isPart) return like(entry);
   if (fields !== undefined) {
-    for (const field of fields) if (field !== undefined && holds(field, like)) return true;
+    for (const field of fields) if (field !== undefined && holds(field, like, isOrdered)) return true;
   } else if (keys !== undefined)
-    for (const below of keys.values())
-      if ((below.madeMark !== undefined && like(below.madeMark)) || holds(below, like)) return true;
+    for (const below of isOrdered ? inKeyOrder(keys) : keys.values())
+      if ((below.madeMark !== undefined && like(below.madeMark)) || holds(below, like, isOrdered))
+        return true;
   return false;
 }
 
 /** All parts at and below an entry that were ever written to. Includes presence marks, except the entry's own mark. */
 export function partsOf(entry: Entry): Entry[] {
   const found: Entry[] = [];
-  holds(entry, (part) => {
+  const collect = (part: Entry): boolean => {
     found.push(part);
     return false;
-  });
+  };
+  holds(entry, collect, true);
   return found;
 }
 

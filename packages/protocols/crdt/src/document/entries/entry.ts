@@ -229,7 +229,7 @@ export function visit(entry: Entry, visitor: (entry: Entry) => void): void {
  * mark, and then its value if the value is itself a part.
  */
 export function visitInOrder(entry: Entry, visitor: (entry: Entry) => void): void {
-  visitAll(entry, visitor, (keys) => [...keys.values()].sort(compareKeys));
+  visitAll(entry, visitor, inKeyOrder);
 }
 
 function visitAll(
@@ -248,6 +248,7 @@ function visitAll(
   if (shape.isPart) visitor(entry);
 }
 
-function compareKeys(a: Entry, b: Entry): number {
-  return a.stem < b.stem ? -1 : 1;
+/** The order of a record's keys in memory depends on which of them were unpacked first. This order does not. */
+export function inKeyOrder(keys: ReadonlyMap<string, Entry>): Entry[] {
+  return [...keys.values()].sort((a, b) => (a.stem < b.stem ? -1 : 1));
 }
