@@ -54,7 +54,7 @@ export interface Items<Value = unknown> {
 }
 
 export interface CallOptions extends Wait {
-  /** A call with the id of an earlier call that has changed the object returns the first result, or throws `OutcomeUnknownError`. Default: a new id. */
+  /** A call with the id of an earlier call that has changed an object returns the first result, or throws `OutcomeUnknownError`. Default: a new id. */
   readonly id?: string | undefined;
   /** A value that the method sees as `object.caller`. */
   readonly caller?: unknown;
@@ -147,13 +147,13 @@ export interface ObjectDefinition<
   Message = unknown,
   Browser = BrowserMethods,
 > {
-  /** The state of an object that has never been changed. */
+  /** The state of an object that has never been changed. Stored objects get the fields that a later release adds. */
   readonly initial: State;
   /** Only for TypeScript: `types: {} as { item: Line; message: Event }`. */
   readonly types?: { readonly item?: ItemValue; readonly message?: Message };
   /** The version of the state, a whole number. Default: 1. */
   readonly version?: number;
-  /** Converts the state of the older version `from` to this version. Default: the state stays as it is. */
+  /** Converts the state of the older version `from` to this version. Default: the state only gets the new fields of `initial`. */
   migrate?(state: Any, from: number): NoInfer<State>;
   readonly methods: Own & Methods<State, ItemValue, Message>;
   /** Runs at least once when the alarm is due. If it throws, it runs again after a delay. */
@@ -232,6 +232,8 @@ export interface Broadcast<Message = unknown> {
 export interface SubscribeOptions {
   /** Starts after this sequence number. Default: after the object's latest broadcast. */
   readonly after?: number | undefined;
+  /** The `historyId` that belongs to `after`. A cluster that was restored or recovered demands it. */
+  readonly history?: string | undefined;
   /** Ends the subscription. The iterator then throws the signal's reason. */
   readonly signal?: AbortSignal | undefined;
 }

@@ -85,7 +85,8 @@ export class ObjectVersionError extends Error {
 }
 
 /**
- * The call may have taken effect, but its result is not known. Its `id` may be too old, or its nodes may have failed.
+ * The call may have taken effect, but its result is not known. Its `id` may be too old, its nodes may have failed, or
+ * its method has run again and has not repeated the calls of its first run.
  * - May have happened: yes
  * - What to do: Before you repeat the call, read the object to find out whether the call took effect.
  */
@@ -100,7 +101,7 @@ export class OutcomeUnknownError extends Error {
 }
 
 /**
- * The subscription has fallen so far behind that its next broadcast is no longer stored.
+ * The subscription's next broadcast is no longer stored, or its position is from before a restore.
  * - May have happened: no
  * - What to do: Read the object again and subscribe to the broadcasts that follow its current sequence number. To
  *   retain more broadcasts, raise

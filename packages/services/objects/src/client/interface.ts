@@ -41,7 +41,7 @@ export interface OpenOptions<Of extends AnyDefinition, Load extends ClientMethod
   onLoad?(value: ResultOf<Stub<Of>[Load]>): void;
   /** Continues after this broadcast, without `load`. Default: after the latest broadcast. */
   readonly after?: number | undefined;
-  /** The `history` that was saved together with `after`. If the store was restored since, the client gets `onGap`. */
+  /** The `history` that was saved together with `after`. In a restored cluster, the client gets `onGap` if it is another one or missing. */
   readonly history?: string | undefined;
   /** Gets each broadcast once, in order. */
   onMessage?(message: MessageOf<Of>, sequence: number): void;

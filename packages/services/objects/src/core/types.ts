@@ -4,6 +4,7 @@ import { ObjectOptionError } from "../errors.ts";
 import { connectionMethods } from "./connections.ts";
 import { stateBytesMax } from "./limits.ts";
 import { hooksOf, type WorkflowHooks } from "./runtime.ts";
+import { InitialFields } from "./values/initial-fields.ts";
 import { encode } from "./values/json.ts";
 
 /** A definition that was checked. */
@@ -12,6 +13,8 @@ export interface ObjectType {
   readonly version: number;
   /** The initial state as JSON. */
   readonly initial: string;
+  /** Undefined for a workflow, whose state is not the application's. */
+  readonly fields: InitialFields | undefined;
   readonly methods: ReadonlyMap<string, AnyDefinition["methods"][string]>;
   /** Undefined unless the type is a workflow. */
   readonly workflow: WorkflowHooks | undefined;
@@ -72,11 +75,14 @@ export function typeOf(type: string, definition: AnyDefinition): ObjectType {
       `have a Standard Schema or true as browser.${name}`,
     );
   }
+  const workflow = hooksOf(definition);
+  const text = encode(initial, `The initial state of ${type}`, stateBytesMax);
   return {
     definition,
     version,
     methods: new Map([...methods, ...Object.entries(connectionMethods(definition))]),
-    workflow: hooksOf(definition),
-    initial: encode(initial, `The initial state of ${type}`, stateBytesMax),
+    workflow,
+    initial: text,
+    fields: workflow ? undefined : new InitialFields(text),
   };
 }

@@ -9,8 +9,9 @@ import type { Call, ChannelEvent, Invocation, Open, Problem, ToClient } from "..
 import { isInAudience } from "../core/audience.ts";
 import { hasConnectionHooks } from "../core/connections.ts";
 import { isNamed } from "../core/error-names.ts";
+import { isCurrentKey, type PositionOptions } from "../core/positions.ts";
 import type { BrowserMethods, Objects } from "../definition.ts";
-import { BroadcastsLostError } from "../errors.ts";
+import { BroadcastsLostError, ObjectOptionError } from "../errors.ts";
 import { type Access, accessOf, checkedArguments, demandValidName, isSameAccess } from "./access.ts";
 import type { ConnectionHooks } from "./connection-hooks.ts";
 import type { GatewayOptions } from "./options.ts";
@@ -175,15 +176,17 @@ export class Channel {
     let { after } = this.#open;
     const history = await this.#history();
     // After a restore, the client may have data that the store has lost, and the same numbers name other broadcasts.
-    if (history !== undefined && history !== (this.#open.history ?? history)) {
+    if (history !== (this.#open.history ?? history)) {
       this.#send({ kind: "gap" });
       after = undefined;
     }
+    let isCurrent = after === undefined || this.#open.history !== undefined;
     if (!load) after ??= connectedAt;
     for (let isAfterGap = false; ; isAfterGap = true) {
       if (after === undefined && load) after = await this.#load(access, load, history);
       try {
-        await using broadcasts = this.#parts.objects.subscribe(type, name, { after, signal: this.#signal });
+        const position: PositionOptions = { after, [isCurrentKey]: isCurrent, signal: this.#signal };
+        await using broadcasts = this.#parts.objects.subscribe(type, name, position);
         const start = await broadcasts.ready;
         await this.#sendInTurn(() => ({
           kind: "opened",
@@ -200,10 +203,12 @@ export class Channel {
         }
         return;
       } catch (error) {
-        if (!(error instanceof BroadcastsLostError)) throw error;
+        const lacksHistory = !isCurrent && error instanceof ObjectOptionError;
+        if (!(lacksHistory || error instanceof BroadcastsLostError)) throw error;
         this.#send({ kind: "gap" });
         // The object is faster than a load. The client tries again after a pause.
         if (isAfterGap) return;
+        isCurrent = true;
         after = undefined;
       }
     }

@@ -39,9 +39,9 @@ export interface GatewayCaller {
 export interface GatewayOptions {
   /**
    * Returns a client's rights to an object, or `undefined` to deny access. If the function throws or takes more than 15 seconds, the
-   * client tries again. Default: every client can write.
+   * client tries again. `() => "write"` admits everyone.
    */
-  readonly authorize?: (
+  readonly authorize: (
     visit: Visit,
   ) => Grant["rights"] | Grant | undefined | Promise<Grant["rights"] | Grant | undefined>;
   /** The other origins that are allowed to connect, such as `https://example.org`, or `"*"` to allow all. Default: none. */
@@ -71,7 +71,7 @@ export interface GatewayOptions {
 }
 
 export const gatewayTable: OptionTable<GatewayOptions> = {
-  authorize: { default: () => "write" },
+  authorize: { is: [(value) => typeof value === "function", "be a function"] },
   origins: { default: [] },
   onError: { default: () => {} },
   connectionsMax: { default: 10_000, min: 1, whole: true },

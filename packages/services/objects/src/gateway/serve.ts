@@ -1,9 +1,10 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
-import { chooseOptions, errorText } from "@coterie/node-kit";
+import { chooseOptions, errorText, refuseUnknown } from "@coterie/node-kit";
 import { type Later, WebSocketAcceptor } from "@coterie/node-kit/web-server";
 import { CHECKED_PROTOCOL, PROTOCOL } from "../client/wire.ts";
 import type { Definitions, Objects } from "../definition.ts";
+import { ObjectOptionError } from "../errors.ts";
 import type { GatewayParts } from "./channel.ts";
 import { Connection } from "./connection.ts";
 import { ConnectionHooks } from "./connection-hooks.ts";
@@ -32,11 +33,20 @@ export interface Gateway extends AsyncDisposable {
   metrics(): { readonly connections: number; readonly openObjects: number; readonly bufferedBytes: number };
 }
 
-/** Lets clients call the methods that definitions list in `browser`, and follow broadcasts. Other types stay hidden. */
+/**
+ * Lets clients call the methods that definitions list in `browser`, and follow broadcasts. Other types stay hidden. Throws
+ * `ObjectOptionError` without `authorize`.
+ */
 export function serveObjects<Types extends Definitions>(
   objects: Objects<Types>,
-  options: GatewayOptions = {},
+  options: GatewayOptions,
 ): Gateway {
+  if (options?.authorize === undefined) {
+    refuseUnknown("serveObjects", options ?? {}, gatewayTable, ObjectOptionError);
+    throw new ObjectOptionError(
+      'serveObjects needs authorize, because any client that reaches it could otherwise use all objects. Pass a function that checks the token or a cookie. To admit everyone, pass authorize: () => "write".',
+    );
+  }
   const chosen = chooseOptions("serveObjects", options, gatewayTable);
   const { host, store } = objects;
   const { clock } = host;
@@ -67,7 +77,6 @@ export function serveObjects<Types extends Definitions>(
   const refuse = refuseOutdated(host);
   const acceptor = new WebSocketAcceptor(host, {
     origins: chosen.origins,
-    isOpenToAll: options.authorize === undefined,
     protocol: PROTOCOL,
     checkedProtocol: CHECKED_PROTOCOL,
     messageBytesMax: chosen.messageBytesMax,

@@ -319,9 +319,11 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
   ): Subscription<MessageOf<Types[Type]>> {
     this.#caller.demandObject(type, name);
     this.#parts.wiring.demand("read", type);
-    checkWait("subscribe", options, ["after"]);
+    checkWait("subscribe", options, ["after", "history"]);
     if (options.after !== undefined && whole("after", options.after) < 0)
       throw new ObjectOptionError(`after must be at least 0, not ${options.after}.`);
+    if (options.history !== undefined && typeof options.history !== "string")
+      throw new ObjectOptionError("history must be a string: the result of await historyId(objects).");
     return this.#subscriptions.subscribe(new ObjectKeys(this.prefix, type, name), options) as Subscription<
       MessageOf<Types[Type]>
     >;

@@ -1,12 +1,13 @@
 import { BusyError, type Cancel, StoppedError, TimeoutError, withoutContext } from "@coterie/host";
 import { ChangeWaiter } from "@coterie/service-blocks/internal";
-import type { Entry, Keys } from "@coterie/store";
+import { type Entry, historyId, type Keys } from "@coterie/store";
 import { isClient } from "../core/addresses.ts";
 import { decodeBroadcast } from "../core/audience.ts";
 import { dataPrefix, type KeyRange, numberOf, type ObjectKeys, recordKeyOf } from "../core/keys.ts";
+import { isCurrentKey, type PositionOptions, restoredRevisionMin } from "../core/positions.ts";
 import { decodeRecord, hasState, noRecord } from "../core/storage/record.ts";
 import type { Broadcast, SubscribeOptions, Subscription } from "../definition.ts";
-import { BroadcastsLostError } from "../errors.ts";
+import { BroadcastsLostError, ObjectOptionError } from "../errors.ts";
 import type { Parts } from "./parts.ts";
 
 /** A subscriber that is further behind reads from the store instead. */
@@ -110,8 +111,15 @@ class Subscriber implements Subscription {
   #revision = 0;
   #failure: { readonly reason: unknown } | undefined;
   #last: Promise<unknown>;
+  /** The caller's position, until it is known to belong to the current history. */
+  #unchecked: { readonly after: number; readonly history: string | undefined } | undefined;
 
-  constructor(parts: Parts, keys: ObjectKeys, { after, signal }: SubscribeOptions, onEnd: () => void) {
+  constructor(parts: Parts, keys: ObjectKeys, options: PositionOptions, onEnd: () => void) {
+    const { after, history, signal } = options;
+    // The cursors of a run's stream have their own marks.
+    const isCurrent =
+      options[isCurrentKey] || (history === undefined && parts.types.get(keys.type)?.workflow);
+    if (after !== undefined && !isCurrent) this.#unchecked = { after, history };
     this.#parts = parts;
     this.#keys = keys;
     this.#changes = new ChangeWaiter(parts.host.clock);
@@ -167,6 +175,7 @@ class Subscriber implements Subscription {
           from === undefined ? 1 : Number.MAX_SAFE_INTEGER - 1,
         );
         const [entry, entries] = await this.#recordWith(range, signal);
+        if (this.#unchecked) await this.#checkHistory(entry, signal);
         const { base, b } = entry ? decodeRecord(entry.value) : noRecord;
         const [, first, last] = b;
         // Position 0 is before the object's first broadcast, whatever number that has.
@@ -186,6 +195,20 @@ class Subscriber implements Subscription {
       }
     }
     this.#isReading = false;
+  }
+
+  /** Throws `BroadcastsLostError`, `ObjectOptionError` and the store's errors. */
+  async #checkHistory(record: Entry | null, signal: AbortSignal): Promise<void> {
+    const { host, store, options } = this.#parts;
+    const { after, history } = this.#unchecked!;
+    if (history !== undefined) {
+      if (history !== (await historyId({ host, store, prefix: options.prefix }, { signal })))
+        throw new BroadcastsLostError(after);
+    } else if (after > 0 && record !== null && record.revision > restoredRevisionMin)
+      throw new ObjectOptionError(
+        `This cluster was restored or recovered, so the number ${after} may name a lost broadcast of ${this.#keys.type}/${this.#keys.name}. Pass the history that you have saved with it. Without one, read the object again, and pass history: await historyId(objects).`,
+      );
+    this.#unchecked = undefined;
   }
 
   /** Reads the record, and the first of its broadcasts in a range. With shards, some may have been deleted in between. */

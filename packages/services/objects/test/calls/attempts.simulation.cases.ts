@@ -312,6 +312,11 @@ test("attempts: a method that has ended or timed out can no longer use its objec
       for (const [i, name] of ["ObjectOptionError", "TimeoutError"].entries())
         await t.throwsAsync(async () => use(contexts[i]), { name });
     t.deepEqual([contexts[1].signal.aborted, await scene.objects.list("box")], [true, []]);
+    const state = { count: 1, list: [null, new Uint8Array(1)] };
+    await run((object) => void contexts.push(Object.assign(object, { state })));
+    t.throws(() => contexts[2].state.count++, { name: "TypeError" });
+    t.throws(() => contexts[2].state.list.push(1), { name: "TypeError" });
+    t.deepEqual([contexts[2].state, Object.isFrozen(state)], [state, false]);
   }));
 
 test("attempts: each limit of a call accepts its maximum, and rejects more without a change", (t) =>

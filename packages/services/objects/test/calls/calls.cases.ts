@@ -230,10 +230,10 @@ test.serial(
   },
 );
 
-test.serial("objects go on after the application has deleted all keys of the store", async (t) => {
+test.serial("objects go on after the application has deleted all their keys", async (t) => {
   await using objects = await testObjects({ box });
   await objects.get("box", "a").add();
-  await objects.store.delete({});
+  await objects.store.delete({ prefix: objects.prefix });
   t.is(await objects.get("box", "a").add(), 1);
 });
 
@@ -307,23 +307,4 @@ test.serial("a method may copy, extend and wrap its context", async (t) => {
   });
   await using objects = await testObjects({ counter });
   t.deepEqual(await objects.get("counter", "a").add(), [3, 0]);
-});
-
-test.serial("a method with an id warns if it throws after calls that it may have undone", async (t) => {
-  const mover = defineObject({
-    initial: {},
-    methods: {
-      async move(object, calls: number) {
-        for (let i = 0; i < calls; i++) await object.get("box", "a").add();
-        throw new Error("frozen");
-      },
-    },
-  });
-  await using objects = await testObjects({ box, mover });
-  const warnings = [];
-  for (const [calls, id] of [[2], [1, "a"], [2, "b"]]) {
-    await t.throwsAsync(objects.call("mover", "a", "move", [calls], { id }));
-    warnings.push(objects.warnings.filter((text) => /same id skips/.test(text)).length);
-  }
-  t.deepEqual(warnings, [0, 0, 1]);
 });

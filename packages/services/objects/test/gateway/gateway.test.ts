@@ -64,20 +64,6 @@ test("an argument that is too deep, or that the schema turns into a URL, is inva
   t.deepEqual([page.ofKind("result")[0].value, errors], [{ tree: [1] }, []]);
 });
 
-test("without authorize, the gateway rejects a page whose own name points to this machine", async (t) => {
-  const { objects } = await started(t);
-  const isServed = async (name: string, options = {}) => {
-    const { url } = await served(t, objects, options);
-    const page = await rawPage(t, url, `http://${name}`, name);
-    await until(() => page.ofKind("limits").length > 0 || page.socket.readyState === page.socket.CLOSED);
-    return page.ofKind("limits").length > 0;
-  };
-  t.false(await isServed("rebound.example"));
-  t.true(await isServed("app.localhost"));
-  t.true(await isServed("app.example", { origins: ["http://app.example"] }));
-  t.true(await isServed("app.example", { authorize: () => "read" }));
-});
-
 test("a call whose result is lost is sent to the next gateway and applied once, and no broadcast is missed", async (t) => {
   const { objects, counter } = await started(t);
   const [first, second] = [await served(t, objects), await served(t, objects)];

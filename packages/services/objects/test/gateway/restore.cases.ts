@@ -1,8 +1,10 @@
 // A page that moves to a gateway with another store sees the same as after a restore.
 import { StoreLimitError } from "@coterie/store";
+import { apiOf } from "@coterie/store/internal/face";
 import { until } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
-import { historyId } from "../../src/index.ts";
+import { historyId, type SubscribeOptions } from "../../src/index.ts";
+import { defineWorkflow, runsOf } from "../../src/workflows/index.ts";
 import { client, definitions, served } from "../support/gateway.ts";
 import { testObjects } from "../support/memory-objects.ts";
 
@@ -93,4 +95,55 @@ test("pages can open objects while the store is too full for a history id", asyn
       : txn(given, wait);
   t.is(await client(t, url).open("counter", "a").call("count"), 2);
   t.like(errors, [{ code: "STORE_LIMIT" }]);
+});
+
+/** Objects whose counter `a` has sent two broadcasts before a restore, and two after it. */
+async function restored(t: ExecutionContext) {
+  const scene = await started(t, { a: 2, unchanged: 2 });
+  await apiOf(scene.objects.store).propose({ type: "advance", revision: 5e13 });
+  await scene.objects.get("counter", "a").add(2);
+  return { ...scene, history: await historyId(scene.objects) };
+}
+
+test("after a restore, a subscription continues only with the current history", async (t) => {
+  const { objects, history } = await restored(t);
+  const first = async (name: string, options: SubscribeOptions) => {
+    await using subscription = objects.subscribe("counter", name, options);
+    return (await subscription.next()).value?.sequence;
+  };
+  await t.throwsAsync(first("a", { after: 3 }), { code: "OBJECTS_OPTION", message: /restored.*historyId/ });
+  for (const after of [0, 3])
+    await t.throwsAsync(first("a", { after, history: "earlier" }), { code: "OBJECTS_BROADCASTS_LOST" });
+  await t.throwsAsync(first("a", { after: 3, history: 7 as never }), { code: "OBJECTS_OPTION" });
+  t.is(await first("a", { after: 3, history }), 4);
+  t.is(await first("a", { after: 0 }), 1);
+  t.is(await first("unchanged", { after: 1 }), 2);
+});
+
+test("after a restore, a page that has saved no history gets one gap", async (t) => {
+  const { objects, url, cut, history, errors } = await restored(t);
+  const pages = client(t, url);
+  const opened = [{ after: 3 }, { after: 3, history }, {}].map((position) => {
+    const events: string[] = [];
+    return { events, page: pages.open("counter", "a", { ...listeners(events), load: "count", ...position }) };
+  });
+  await until(() => opened.every(({ page }) => page.sequence === 4 && page.status === "online"));
+  cut();
+  await objects.get("counter", "a").add(1);
+  await until(() => opened.every(({ page }) => page.sequence === 5));
+  t.deepEqual(
+    [...opened.map(({ events }) => events.join()), errors],
+    ["gap,load 4,message 5", "message 4,message 5", "load 4,message 5", []],
+  );
+});
+
+test("after a restore, the stream of a run needs no history", async (t) => {
+  const talk = defineWorkflow({ run: (run) => run.step("talk", ({ write }) => write("hello")) });
+  await using objects = await testObjects({ talk });
+  await apiOf(objects.store).propose({ type: "advance", revision: 5e13 });
+  await objects.get("talk", "a").start();
+  const [event] = await Array.fromAsync(runsOf(objects).stream("talk", "a"));
+  t.like(event, { value: "hello" });
+  await using rest = objects.subscribe("talk", "a", { after: 1 });
+  t.is(await rest.ready, 1);
 });

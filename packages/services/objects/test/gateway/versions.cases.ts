@@ -47,7 +47,12 @@ test("a page sends nothing to a gateway of 1.x, names the upgrade, and tries its
   t.is(page.error, undefined);
 });
 
-test("a gateway does not start with a misspelled authorize", async (t) => {
+test("a gateway does not start without authorize", async (t) => {
   await using objects = await testObjects(definitions);
   t.throws(() => serveObjects(objects, { authorise: () => null }), { message: /Did you mean authorize/ });
+  for (const options of [undefined, {}, { authorize: undefined, origins: ["*"] }])
+    t.throws(() => serveObjects(objects, options), { code: "OBJECTS_OPTION", message: /needs authorize/ });
+  t.throws(() => serveObjects(objects, { authorize: "write" }), { message: /must be a function/ });
+  const { url } = await served(t, objects, { authorize: () => "write" });
+  t.is(await client(t, url).open("counter", "a").call("add", 1), 1);
 });

@@ -154,7 +154,15 @@ test("after each commit, the store has exactly the object's entries, and its ind
         });
         const { version, state, alarm } = model;
         draft.apply(
-          { version, state, alarm, isAlarmNew, firstItem: model.i[0] ?? model.last.i + 1, ...added },
+          {
+            version,
+            state,
+            absent: ["a"],
+            alarm,
+            isAlarmNew,
+            firstItem: model.i[0] ?? model.last.i + 1,
+            ...added,
+          },
           kept,
         );
       }

@@ -48,9 +48,9 @@ export const definitions = {
 export async function served(
   t: ExecutionContext,
   objects: Objects<typeof definitions>,
-  options?: GatewayOptions,
+  options?: Partial<GatewayOptions>,
 ) {
-  const gateway = serveObjects(objects, options);
+  const gateway = serveObjects(objects, { authorize: () => "write", ...options });
   const sockets = new Set<Socket>();
   const state = { isDown: false };
   const server = createServer((_, response) => response.writeHead(503).end());

@@ -49,11 +49,19 @@ export function intercept(owner, name, pattern, instead, real = owner[name].bind
 export function onObjects(define, options, act) {
   return onStore("objects", async (node) => {
     const [methods, traps, warnings] = [{}, [], []];
-    const host = withHost(node.host, { warn: (text) => void warnings.push(text) });
+    const own = node.host.clock;
+    const clock = {
+      now: () => own.now(),
+      wake: (at, run) => own.wake(at, run),
+      wall: () => own.wall() + scene.skippedMs,
+    };
+    const host = withHost(node.host, { clock, warn: (text) => void warnings.push(text) });
     const store = node.replaced(methods);
     const scene = {
       ...node,
       warnings,
+      /** How far the wall clock of the objects is ahead. */
+      skippedMs: 0,
       once: (name, pattern, instead) =>
         traps.push([pattern, intercept(methods, name, pattern, instead, store[name])]),
       onceCalled: (pattern, instead) =>

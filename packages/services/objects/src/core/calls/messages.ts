@@ -2,8 +2,26 @@ import type { TraceContext } from "@coterie/service-blocks/internal";
 import type { Outcome } from "./outcome.ts";
 import type { CallId } from "./sessions.ts";
 
+/** What a call from a method tells its object about that method's call. */
+export interface InnerFields {
+  /** Identifies the outer call, in all its runs. */
+  readonly origin: string;
+  /** The inner calls that have led to this one, and then this one. Each is the origin of its caller, a dot, and its key. */
+  readonly via: readonly string[];
+  /** If the call fails, its outcome is stored under this id. The id changes once the outer run has ended. */
+  readonly failureId: string;
+}
+
+/** What an object tells the method that has called it. */
+export interface Effect {
+  /** Whether the call has changed an object, now or in an earlier run. */
+  readonly hasEffect?: boolean | undefined;
+  /** The keys of the next calls of an earlier run that have changed this object, directly or through other objects. */
+  readonly next?: readonly string[] | undefined;
+}
+
 /** One attempt of a call. */
-export interface Request extends CallId {
+export interface Request extends CallId, Partial<InnerFields> {
   readonly kind: "call";
   /** Grows with every request of the session. */
   readonly attempt: number;
@@ -25,6 +43,8 @@ export interface Request extends CallId {
   readonly timeoutMs: number;
   /** For a call from a method: the call is rejected if it cannot begin within this time. */
   readonly startMs?: number | undefined;
+  /** Whether the calling method still owes calls of an earlier run. This call must then change nothing. */
+  readonly isBehind?: boolean | undefined;
   /** Whether the call comes from running work. */
   readonly usesReserve?: boolean | undefined;
   /** The caller's span. */
@@ -44,7 +64,7 @@ export interface Probe {
 
 export type Verdict =
   /** The call has ended. No attempt of it will have any further effect. */
-  | { readonly kind: "done"; readonly outcome: Outcome; readonly revision: number }
+  | ({ readonly kind: "done"; readonly outcome: Outcome; readonly revision: number } & Effect)
   /** This attempt had no effect, and the caller gets the error. */
   | { readonly kind: "rejected"; readonly outcome: Outcome }
   /** This attempt had no effect. The caller tries again, on a node with at least this version. */
@@ -70,6 +90,9 @@ export function isMessage(message: Message): boolean {
         name,
         method,
         id = "",
+        origin = "",
+        failureId = "",
+        via = [],
         values,
         chain,
         number,
@@ -79,14 +102,15 @@ export function isMessage(message: Message): boolean {
         timeoutMs,
       } = message;
       return (
-        isTexts([type, name, method, id]) &&
+        isTexts([type, name, method, id, origin, failureId]) &&
         isTexts(values) &&
         isTexts(chain) &&
+        isTexts(via) &&
         [number, floor, since, version, timeoutMs].every(Number.isFinite)
       );
     }
     case "done":
-      return isText(message.outcome) && Number.isSafeInteger(message.revision);
+      return isText(message.outcome) && isTexts(message.next ?? []) && Number.isSafeInteger(message.revision);
     case "rejected":
       return isText(message.outcome);
     case "redirected":

@@ -1,15 +1,37 @@
 // An object keeps the results of its latest calls with an id. Of many earlier ids, it keeps only fingerprints, in blocks.
 import { fingerprint } from "../fingerprint.ts";
-import type { Outcome } from "./outcome.ts";
+import { type Outcome, resultOf } from "./outcome.ts";
 
 /** The wall clocks of two nodes may differ by this much, and a repeated call may have waited this long. */
 const marginMs = 5_000;
+/** A call must not fail for ever because its caller's object has forgotten how often it ran. That takes an hour if it has no state. */
+const failureMs = 1_800_000;
+/** A run that repeats these calls hears of the later ones. */
+const nextMax = 16;
 const blockIdsMax = 250;
 export const blocksKept = 400;
 
-/** An entry of an object's list of results. */
-export const idEntry = (id: string, outcome: Outcome, at: number): string =>
-  `${JSON.stringify([id, at])}\n${outcome}`;
+/** An entry of an object's list of results. An id that a method has not chosen itself has the form of a `via`. */
+export function idEntry(id: string, outcome: Outcome, at: number, via: readonly string[] = []): string {
+  const others = via.filter((call) => call !== id);
+  return `${JSON.stringify(others.length === 0 ? [id, at] : [id, at, others])}\n${outcome}`;
+}
+
+/** The runs of a call with an id that have called other objects, and have ended without a stored result. */
+export interface EarlierRuns {
+  readonly count: number;
+  /** The keys of their inner calls that have had an effect. */
+  readonly effects: readonly string[];
+}
+
+/** The id under which the effects of such a run are stored. The first run has the number 0. */
+export const runIdOf = (id: string, run: number): string => `?${fingerprint(id)}.${run}`;
+
+interface Result {
+  readonly outcome: Outcome;
+  readonly at: number;
+  readonly via: readonly string[] | undefined;
+}
 
 interface Block {
   /** The wall clock at the block's oldest call. */
@@ -21,7 +43,7 @@ interface Block {
 
 /** The ids of an object's latest calls, oldest first. */
 export class RecentIds {
-  readonly #calls: Map<string, { readonly outcome: Outcome; readonly at: number }> = new Map();
+  readonly #calls: Map<string, Result> = new Map();
   readonly #blocks: Block[] = [];
   readonly #fingerprints: Set<string> = new Set();
   readonly #hasEvictedBefore: boolean;
@@ -45,10 +67,40 @@ export class RecentIds {
     return oldest !== undefined && oldest.at >= firstAt - marginMs ? null : undefined;
   }
 
+  /** Returns the failure that was recently stored under an id. */
+  failure(id: string, now: number): Outcome | undefined {
+    const known = this.#calls.get(id);
+    return known && known.at > now - failureMs ? known.outcome : undefined;
+  }
+
+  /** Returns the keys of the next calls that have the same origin as the call with this id. */
+  nextOf(id: string, origin: string): string[] {
+    const prefix = `${origin}.`;
+    const isOwn = (call: string): boolean => call.startsWith(prefix);
+    const keys = new Set<string>();
+    let isAfter = false;
+    for (const [other, { via }] of this.#calls) {
+      const call = isOwn(other) ? other : via?.find(isOwn);
+      if (call === undefined) continue;
+      if (isAfter && keys.add(call.slice(prefix.length)).size >= nextMax) break;
+      isAfter ||= other === id;
+    }
+    return [...keys];
+  }
+
+  earlierRuns(id: string): EarlierRuns {
+    let latest: Outcome | null = null;
+    for (let count = 0; ; count++) {
+      const found = this.recall(runIdOf(id, count), undefined);
+      if (found === undefined) return { count, effects: latest ? (resultOf(latest) as string[]) : [] };
+      latest = found;
+    }
+  }
+
   /** Returns the new blocks, which must be stored with the call. */
-  add(id: string, outcome: Outcome, at: number, kept: number): string[] {
+  add(id: string, outcome: Outcome, at: number, kept: number, via?: readonly string[]): string[] {
     const added: string[] = [];
-    this.#calls.set(id, { outcome, at });
+    this.#calls.set(id, { outcome, at, via });
     for (const [oldest, call] of this.#calls) {
       if (this.#calls.size <= kept) break;
       // A block also takes the ids that leave next, so most calls write no block.
@@ -65,8 +117,8 @@ export class RecentIds {
 
   readEntry(entry: string): void {
     const end = entry.indexOf("\n");
-    const [id, at] = JSON.parse(entry.slice(0, end));
-    this.#calls.set(id, { outcome: entry.slice(end + 1), at });
+    const [id, at, via] = JSON.parse(entry.slice(0, end));
+    this.#calls.set(id, { outcome: entry.slice(end + 1), at, via });
   }
 
   readBlock(entry: string): void {

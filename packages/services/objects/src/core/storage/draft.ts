@@ -21,6 +21,7 @@ export interface Changes {
   readonly version: number;
   /** Null if the object is deleted. */
   readonly state: string | null;
+  readonly absent?: ObjectRecord["absent"];
   readonly alarm: number | null;
   /** Whether the alarm was set, cleared or handled. */
   readonly isAlarmNew: boolean;
@@ -81,7 +82,7 @@ export class Draft {
 
   /** With `keepsStream`, the broadcasts of the last 2 MiB stay too. */
   apply(changes: Changes, broadcastsKept: number, keepsStream = false): void {
-    const { version, state, alarm, isAlarmNew, firstItem } = changes;
+    const { version, state, absent, alarm, isAlarmNew, firstItem } = changes;
     const [swept, , last] = this.#append("i", changes.items, Number.POSITIVE_INFINITY);
     const kept = keepsStream ? this.#growStream(changes.broadcasts, broadcastsKept) : broadcastsKept;
     const b = this.#append("b", changes.broadcasts, kept);
@@ -90,7 +91,7 @@ export class Draft {
       this.#bytes += entryBytes(this.keys, key + (value ?? ""));
     }
     const retry = isAlarmNew ? null : this.record.retry;
-    this.record = { ...this.record, version, state, alarm, retry, i: [swept, firstItem, last], b };
+    this.record = { ...this.record, version, state, absent, alarm, retry, i: [swept, firstItem, last], b };
   }
 
   /** Returns how many broadcasts stay. Their sizes are counted only once there are more than `keptMin`. */
@@ -110,8 +111,15 @@ export class Draft {
   }
 
   /** Stores the outcome of a call under the id that its caller has chosen. */
-  rememberId(id: string, outcome: Outcome, now: number, idsKept: number, blocks: readonly string[]): void {
-    const r = this.#append("r", [idEntry(id, outcome, now)], idsKept);
+  rememberId(
+    id: string,
+    outcome: Outcome,
+    now: number,
+    idsKept: number,
+    blocks: readonly string[],
+    via?: readonly string[],
+  ): void {
+    const r = this.#append("r", [idEntry(id, outcome, now, via)], idsKept);
     this.record = { ...this.record, r, h: this.#append("h", blocks, blocksKept) };
   }
 

@@ -13,6 +13,8 @@ export interface ObjectRecord {
   readonly version: number;
   /** The state as JSON; null if the object has never been changed, or was deleted. */
   readonly state: string | null;
+  /** The fields of `initial` that the state lacked when it was written. Without this list, no missing field is known to be new. */
+  readonly absent?: readonly string[] | undefined;
   readonly alarm: number | null;
   /** How often the alarm's handler has failed, and when it runs again. */
   readonly retry: readonly [failures: number, at: number] | null;
@@ -91,6 +93,7 @@ function isRecord(record: ObjectRecord): boolean {
     isNumbers([version, alarm ?? 0, purgeAt ?? 0, base, sessions.evicted, record.takenUntil ?? 0], 6) &&
     (retry === null || isNumbers(retry, 2)) &&
     lists.every((list) => isNumbers(record[list], 3)) &&
+    (record.absent ?? []).every((path) => typeof path === "string") &&
     (record.pages ?? []).every((page) => isNumbers(page, 2)) &&
     sessions.open.every(({ calls }) =>
       calls.every((call) => Array.isArray(call) && (call[1] === null || typeof call[1] === "string")),

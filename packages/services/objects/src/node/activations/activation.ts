@@ -3,7 +3,7 @@ import { describeError, endsWithin, messagesOf } from "@coterie/node-kit";
 import { StoreLimitError } from "@coterie/store";
 import { isFullError } from "@coterie/store/internal/face";
 import { accessors } from "../../core/accessors.ts";
-import type { Request, Verdict } from "../../core/calls/messages.ts";
+import type { Effect, Request, Verdict } from "../../core/calls/messages.ts";
 import { errorOf, failed, isFailure, type Outcome, returned, threw } from "../../core/calls/outcome.ts";
 import type { ObjectKeys } from "../../core/keys.ts";
 import { awaitsEnd, onlyReplays, type Runtime, resumeMethod } from "../../core/runtime.ts";
@@ -27,6 +27,7 @@ import { BackgroundWork } from "./background-work.ts";
 import { EndWaiters } from "./end-waiters.ts";
 import { resume } from "./resume.ts";
 import { type Ending, settle } from "./settle.ts";
+import { resultsWithoutChange } from "./stored-results.ts";
 import { Turn, type TurnParts } from "./turn.ts";
 
 /** A call, or without a request the work that is due by the clock. */
@@ -67,7 +68,15 @@ interface Finished {
   readonly turn?: Turn | undefined;
   /** Whether the call has added nothing to the commit. */
   readonly isRead?: boolean;
+  /** Whether the call has changed nothing, but stores something for its repeats. A full store should accept that. */
+  readonly isNote?: boolean;
+  readonly effect?: Effect | undefined;
 }
+
+const withReserve = ({ job, ...rest }: Finished): Finished => ({
+  ...rest,
+  job: { ...job, request: { ...job.request!, usesReserve: true } },
+});
 
 /** Earlier calls wait this long for a method that has not ended, before they are committed without it. */
 const patienceMs = 2;
@@ -108,6 +117,7 @@ export class Activation {
       type: this.#type,
       isRun: () => parts.registry.placement.isWorkflow(keys.type),
       memory: () => (this.#memory ??= new Map()),
+      earlierRuns: (id) => this.#stored?.earlierRuns(id),
       runtime: (own) => this.#runtime(own),
     };
   }
@@ -267,7 +277,10 @@ export class Activation {
     const { request } = job;
     if (!this.hasWork) this.#version = job.version;
     const known = request ? this.#withoutMethod(request, stored) : this.#withoutAlarm(job, stored, now);
-    if (known !== undefined) return void this.#finished.push({ job, outcome: known });
+    if (known !== undefined) {
+      const effect = request && stored.effectOf(request, known, true);
+      return void this.#finished.push({ job, outcome: known, effect });
+    }
     const turn = new Turn(this.#turnParts, stored.draft, request);
     let ending: Ending;
     try {
@@ -365,12 +378,6 @@ export class Activation {
     if (turn.span) endWithOutcome(turn.span, outcome);
     if (turn.calls && !isFailure(outcome)) turn.calls.hasSucceeded = true;
     else if (turn.calls?.areOpen && "value" in ending) void turn.withdrawCalls(true);
-    // A method needs two inner calls to undo one.
-    if (request?.id !== undefined && isFailure(outcome) && (turn.calls?.returned ?? 0) > 1)
-      warn(
-        `inner calls of ${request.type}`,
-        `The method ${request.method} of ${request.type}/${request.name} has failed after its calls to other objects. A repeat with the same id skips those calls, even if the method has undone them. To undo calls, store the failure in the state, return, and undo them in onAlarm.`,
-      );
     // A limit that the user has lowered also holds for streams.
     const isLowered = options.broadcastsKept < objectsTable.broadcastsKept.default!;
     if (changes)
@@ -388,11 +395,34 @@ export class Activation {
           id: name,
         });
       }
-    } else if ((changes || request.isRetry) && !(this.#type.workflow && request.method === resumeMethod))
-      draft.remember(request, outcome, this.#now);
-    if (changes && request?.id !== undefined) stored.rememberId(request.id, outcome, this.#now);
-    const isRead = !changes && request?.isRetry === false && !turn.calls;
-    this.#finished.push({ job, outcome, isRead, turn: isFailure(outcome) ? undefined : turn });
+    }
+    const isNote = request !== undefined && this.#remember(request, outcome, turn, changes !== undefined);
+    const isRead = !changes && !isNote && request?.isRetry === false && !turn.calls;
+    // A method that fails has still changed the objects that it has called.
+    const effect = turn.calls?.hasEffect
+      ? { hasEffect: true }
+      : request && stored.effectOf(request, outcome, false);
+    this.#finished.push({
+      job,
+      outcome,
+      isRead,
+      isNote,
+      effect,
+      turn: isFailure(outcome) ? undefined : turn,
+    });
+  }
+
+  /** Stores what the retries and repeats of a call need. Returns whether the call writes only for its repeats. */
+  #remember(request: Request, outcome: Outcome, turn: Turn, hasChanged: boolean): boolean {
+    const stored = this.#stored!;
+    const notes = hasChanged ? [] : resultsWithoutChange(request, outcome, turn.calls);
+    const isResume = this.#type.workflow && request.method === resumeMethod;
+    if ((hasChanged || request.isRetry || notes.length > 0) && !isResume)
+      stored.draft.remember(request, outcome, this.#now);
+    if (hasChanged && request.id !== undefined)
+      stored.rememberId(request.id, outcome, this.#now, request.via);
+    for (const [id, result, via] of notes) stored.rememberId(id, result, this.#now, via);
+    return notes.length > 0;
   }
 
   /** Stores the finished jobs, and responds to them. Returns whether that succeeded. Otherwise `running` is queued again. */
@@ -408,7 +438,8 @@ export class Activation {
     const deadline = refusableUntil(finished, this.#type.workflow !== undefined);
     try {
       if (txn.do.length > 0) host.reach("objects:before-commit");
-      const committed = await committer.commit(this.keys, commit, finished, deadline);
+      const calls = finished.map((call) => (call.isNote ? withReserve(call) : call));
+      const committed = await committer.commit(this.keys, commit, calls, deadline);
       if (committed !== undefined) {
         if (txn.do.length > 0) host.reach("objects:after-commit");
         const revision = txn.do.length > 0 ? committed : stored.draft.revision;
@@ -416,9 +447,9 @@ export class Activation {
         else this.#stored = undefined;
         this.#sweeps = Math.min(sweepMax, 2 * this.#sweeps);
         const due = record && dueAt(record);
-        for (const { job, outcome, turn } of finished) {
+        for (const { job, outcome, turn, effect } of finished) {
           if (turn) this.#afterCommit(turn);
-          job.respond({ kind: "done", outcome, revision });
+          job.respond({ kind: "done", outcome, revision, ...effect });
         }
         if (due !== null && txn.do.length > 0) onDue(this.keys.type, due);
         return true;

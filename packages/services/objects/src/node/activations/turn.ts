@@ -5,6 +5,7 @@ import { demandLimit, whole } from "../../call-checks.ts";
 import { accessors } from "../../core/accessors.ts";
 import { audienceLine } from "../../core/audience.ts";
 import type { Request } from "../../core/calls/messages.ts";
+import type { EarlierRuns } from "../../core/calls/recent-ids.ts";
 import {
   connectMethod,
   disconnectMethod,
@@ -18,7 +19,7 @@ import { type Runtime, runtimeKey, startAccepted } from "../../core/runtime.ts";
 import { type Changes, type Draft, entryBytes } from "../../core/storage/draft.ts";
 import { postponed } from "../../core/storage/record.ts";
 import type { ObjectType } from "../../core/types.ts";
-import { decode, encode } from "../../core/values/json.ts";
+import { decode, demandSize, encode } from "../../core/values/json.ts";
 import type { Item, ItemPageOptions, Items, MethodContext, ObjectContext } from "../../definition.ts";
 import { ObjectLimitError, ObjectOptionError, ObjectValueError } from "../../errors.ts";
 import { startMethod } from "../calls/call-spans.ts";
@@ -35,6 +36,7 @@ export interface TurnParts {
   /** Whether the object is a run, which keeps the version that has started it. */
   readonly isRun: () => boolean;
   readonly memory: () => Map<unknown, unknown>;
+  readonly earlierRuns: (id: string | undefined) => EarlierRuns | undefined;
   readonly runtime: (own: Pick<Runtime, "afterCommit" | "keys" | "trace" | "takenUntil">) => Runtime;
 }
 
@@ -42,6 +44,12 @@ type LiveFields = Pick<MethodContext, "memory" | "state" | "now" | "signal" | "a
 
 /** The types of whose missing `onAlarm` their process has warned. */
 const warned: WeakSet<ObjectType> = new WeakSet();
+
+function frozen(value: unknown): unknown {
+  if (typeof value !== "object" || ArrayBuffer.isView(value) || Object.isFrozen(value)) return value;
+  for (const part of Object.values(Object.freeze(value!))) frozen(part);
+  return value;
+}
 
 /** One run of a method or of the alarm's handler. It collects that code's changes, and leaves it to its caller to apply them. */
 export class Turn {
@@ -70,6 +78,7 @@ export class Turn {
   #isAlarmNew: boolean;
   #firstItem: number;
   #bytes = 0;
+  #mayHaveNewFields = false;
   #hasThrown = false;
   #abandoned: AbortController | undefined;
   #isOver = false;
@@ -131,14 +140,43 @@ export class Turn {
   #run(lostAttempts: number | undefined): unknown {
     const { definition, methods, version, workflow } = this.#type;
     const { state, version: from } = this.#before;
-    if (state !== null && from < version && definition.migrate) {
-      this.#state = { value: definition.migrate(decode(state), from) };
-      if (this.#state.value === undefined) throw new ObjectValueError("migrate must return the new state.");
-    }
+    if (state !== null && from < version && definition.migrate) this.#state = { value: this.#load(state) };
     if (lostAttempts !== undefined) return workflow!.onAlarmLost(this.#context(undefined), lostAttempts);
     if (this.#request === undefined) return definition.onAlarm!(this.#context(undefined));
     const [caller, ...args] = this.#request.values.map(decode);
     return methods.get(this.#request.method)!.call(definition.methods, this.#context(caller), ...args);
+  }
+
+  /** Returns the stored state as methods see it: migrated, and with the new fields of `initial`. */
+  #load(stored: string): unknown {
+    const { definition, version, fields } = this.#type;
+    const { version: from, absent } = this.#before;
+    let [state, known] = [decode(stored), absent];
+    if (from < version && definition.migrate) {
+      // `migrate` may delete a field too.
+      known &&= [...known, ...(fields?.presentIn(state) ?? [])];
+      state = definition.migrate(state, from);
+      if (state === undefined) throw new ObjectValueError("migrate must return the new state.");
+      const [nan] = fields?.nanIn(state) ?? [];
+      if (nan !== undefined && known && !stored.includes("NaN"))
+        throw new ObjectValueError(
+          `migrate has turned the field ${nan} into NaN. An object that has not changed since initial got a field still lacks that field, so give it a default in migrate.`,
+        );
+    }
+    if (known && fields?.fill(state, known)) this.#mayHaveNewFields = true;
+    return state;
+  }
+
+  /** The fields of `initial` that the new state lacks. Throws `ObjectValueError`. */
+  #absentFields(): readonly string[] | undefined {
+    const { fields } = this.#type;
+    const { state: stored, absent } = this.#before;
+    if (fields === undefined) return undefined;
+    if (this.#state === undefined) return stored === null ? [] : absent;
+    const { value } = this.#state;
+    if (stored === null || this.isDeleted) return fields.absentIn(value);
+    fields.demandNumbers(value, () => this.#load(stored));
+    return fields.absentIn(value, absent);
   }
 
   /**
@@ -148,8 +186,10 @@ export class Turn {
   #isStored(state: string): boolean {
     const { definition, version } = this.#type;
     const { state: stored, version: from } = this.#before;
-    if (stored === null || from >= version || !definition.migrate) return state === stored;
-    return state === encode(definition.migrate(decode(stored), from), "The state");
+    if (stored === null) return false;
+    const isMigrated = from < version && definition.migrate !== undefined;
+    if (!(isMigrated || this.#mayHaveNewFields)) return state === stored;
+    return state === encode(this.#load(stored), "The state");
   }
 
   /** A run keeps its version, unless a start has stored the input of a run that replaces it. */
@@ -186,9 +226,17 @@ export class Turn {
       items.length + broadcasts.length === 0 &&
       (exists ? this.#isStored(state) : before.state === null);
     if (isSame) return undefined;
+    const absent = exists ? this.#absentFields() : undefined;
+    if (absent?.length)
+      demandSize(
+        state + JSON.stringify(absent),
+        "The state, with the names of its deleted fields,",
+        stateBytesMax,
+      );
     return {
       version,
       state: exists ? state : null,
+      absent,
       alarm,
       isAlarmNew: this.#isAlarmNew,
       firstItem,
@@ -261,7 +309,13 @@ export class Turn {
     const { host, caller, options: settings } = this.#parts;
     const { keys } = this.#draft;
     const deadline = this.#beganAt + settings.methodTimeoutMs;
-    this.calls ??= new InnerCalls(host.clock, `${keys.type}/${keys.name}`, this.#request, deadline);
+    this.calls ??= new InnerCalls(
+      host.clock,
+      `${keys.type}/${keys.name}`,
+      this.#request,
+      deadline,
+      this.#own.earlierRuns(this.#request?.id),
+    );
     return caller.call(type, name, method, args, options, this.calls);
   }
 
@@ -302,8 +356,11 @@ export class Turn {
     {
       memory: (turn) => turn.#own.memory(),
       state(turn) {
-        turn.#state ??= { value: decode(turn.#before.state ?? turn.#type.initial) };
-        return turn.#state.value;
+        const { state } = turn.#before;
+        turn.#state ??= { value: state === null ? decode(turn.#type.initial) : turn.#load(state) };
+        // A change would be lost now, so it must throw. Background work may still read the state.
+        const isLate = turn.#isOver && turn.#type.workflow === undefined;
+        return isLate ? frozen(decode(encode(turn.#state.value, "The state"))) : turn.#state.value;
       },
       now(turn) {
         // The clock may have jumped back since the alarm was found due. Its handler must not conclude that it runs early.
@@ -321,6 +378,8 @@ export class Turn {
     {
       state(turn, value) {
         turn.#demandRunning();
+        // The new value may be the stored one, which still lacks the new fields.
+        turn.#mayHaveNewFields ||= turn.#state === undefined && turn.#type.fields !== undefined;
         turn.#state = { value };
       },
     },

@@ -2,7 +2,7 @@ import { BusyError, type Cancel, StoppedError, TimeoutError, Waiting } from "@co
 import { reserveShare } from "@coterie/node-kit";
 import { Sending } from "@coterie/node-kit/rpc";
 import { checkCall } from "../../call-checks.ts";
-import type { Probe, Request, Response } from "../../core/calls/messages.ts";
+import type { Effect, InnerFields, Probe, Request, Response } from "../../core/calls/messages.ts";
 import { errorOf, isFailure, type Outcome, resultOf, sequenceOf } from "../../core/calls/outcome.ts";
 import { demandName } from "../../core/keys.ts";
 import { messageBytesMax, waitingLengthMax } from "../../core/limits.ts";
@@ -24,6 +24,12 @@ export interface Origin {
   readonly chain: readonly string[];
   /** Returns an id that is the same if the method runs again and makes the same call. */
   idOf(call: string): string | undefined;
+  /** Called for each call with an id. Returns undefined in an alarm. */
+  begin(object: string, id: string): InnerFields | undefined;
+  /** Whether the method has yet to repeat calls of an earlier run. */
+  readonly owesCalls: boolean;
+  readonly mayChange: boolean;
+  onOutcome(object: string, id: string, outcome: Outcome, effect: Effect, wasBehind: boolean): void;
   /** The time by which a call that is made now must have begun. */
   readonly startBy: number;
   /** Whether the method has returned. A call that it has not awaited then goes on like any other call. */
@@ -45,6 +51,8 @@ interface Call
   readonly length: number;
   readonly deadline: number;
   readonly origin: Origin | undefined;
+  readonly inner: InnerFields | undefined;
+  isBehind: boolean;
   /** From this time on, the process stores the call itself instead of waiting for a worker. Undefined if it cannot. */
   readonly standInAt: number | undefined;
   since: number;
@@ -186,6 +194,7 @@ export class Caller {
       settings.runs === false && (isWorkflow || this.#isForChild(method)) && canStandIn(method);
     const isRun = isWorkflow || this.#registry.placement.isWorkflow(type);
     const traced = traceCall(type, name, method, options, isRun);
+    const id = options.id ?? origin?.idOf(JSON.stringify([object, method, values]));
     const call: Call = {
       number,
       type,
@@ -196,7 +205,9 @@ export class Caller {
       object,
       length: joined.length,
       version,
-      id: options.id ?? origin?.idOf(JSON.stringify([object, method, values])),
+      id,
+      inner: id === undefined ? undefined : origin?.begin(object, id),
+      isBehind: false,
       ageMs: options.ageMs,
       context: { trace: traced?.context, usesReserve: reserveShare() > 0 || undefined },
       since: this.#since,
@@ -223,7 +234,10 @@ export class Caller {
     const ended = this.#waiting.wait(number, options, timeoutMs, this.#failures);
     if (traced?.span) endWithCall(traced.span, ended);
     origin?.onCall(ended.then(demandSuccess), () => this.#withdraw(call));
-    this.#try(call);
+    // The calls that the method starts together with this one may be those that it owes.
+    if (origin?.owesCalls)
+      void Promise.resolve().then(() => this.#calls.has(number) && !call.target && this.#try(call));
+    else this.#try(call);
     const outcome = demandSuccess(await ended);
     options.onSequence?.(sequenceOf(outcome));
     return resultOf(outcome);
@@ -259,6 +273,7 @@ export class Caller {
       const error = this.#wrongType(call);
       if (error) return this.#refuse(call, error);
       call.since = this.#since;
+      call.isBehind = call.inner !== undefined && !call.origin!.mayChange;
     }
     const { number, since, type, name, method, values, id, ageMs, chain, version } = call;
     const now = host.clock.now();
@@ -294,6 +309,8 @@ export class Caller {
       isRetry,
       timeoutMs,
       startMs: call.startBy === undefined ? undefined : Math.floor(call.startBy - now),
+      isBehind: call.isBehind || undefined,
+      ...call.inner,
       ...call.context,
     });
   }
@@ -345,6 +362,8 @@ export class Caller {
       return this.#try(call);
     }
     if (response.kind === "done" || (response.kind === "rejected" && !call.isRetry)) {
+      if (call.inner && response.kind === "done")
+        call.origin!.onOutcome(call.object, call.id!, response.outcome, response, call.isBehind);
       this.#end(call.number);
       this.#waiting.answer(call.number, response.outcome);
       return;

@@ -1,7 +1,7 @@
 import { isClient } from "../../core/addresses.ts";
-import type { Request } from "../../core/calls/messages.ts";
-import type { Outcome } from "../../core/calls/outcome.ts";
-import { RecentIds } from "../../core/calls/recent-ids.ts";
+import type { Effect, Request } from "../../core/calls/messages.ts";
+import { isFailure, type Outcome } from "../../core/calls/outcome.ts";
+import { type EarlierRuns, RecentIds } from "../../core/calls/recent-ids.ts";
 import { recall } from "../../core/calls/sessions.ts";
 import type { List, ObjectKeys } from "../../core/keys.ts";
 import { Draft } from "../../core/storage/draft.ts";
@@ -104,15 +104,29 @@ export class StoredObject {
   }
 
   /** Like `recallAttempt`, for an earlier call with the same id. */
-  recallId({ id, ageMs }: Request, now: number): Outcome | null | undefined {
-    return id === undefined
-      ? undefined
-      : this.#ids!.recall(id, ageMs === undefined ? undefined : now - ageMs);
+  recallId({ id, ageMs, failureId }: Request, now: number): Outcome | null | undefined {
+    if (id === undefined) return undefined;
+    const failure = failureId === undefined ? undefined : this.#ids!.failure(failureId, now);
+    return failure ?? this.#ids!.recall(id, ageMs === undefined ? undefined : now - ageMs);
   }
 
-  rememberId(id: string, outcome: Outcome, now: number): void {
+  /** What the method that has made a call learns with its outcome. With `isRecalled`, an earlier run may have made further calls. */
+  effectOf({ id, origin }: Request, outcome: Outcome, isRecalled: boolean): Effect | undefined {
+    if (id === undefined || origin === undefined || isFailure(outcome)) return undefined;
+    if (!this.#ids!.recall(id, undefined)) return undefined;
+    return { hasEffect: true, next: isRecalled ? this.#ids!.nextOf(id, origin) : undefined };
+  }
+
+  earlierRuns(id: string | undefined): EarlierRuns | undefined {
+    return id === undefined ? undefined : this.#ids!.earlierRuns(id);
+  }
+
+  rememberId(id: string, outcome: Outcome, now: number, via?: readonly string[]): void {
     const { idsKept } = this.#parts.options;
-    this.draft.rememberId(id, outcome, now, idsKept, this.#ids!.add(id, outcome, now, idsKept));
+    // The list has each id once. Only an expired failure can occur again.
+    if (this.#ids!.recall(id, undefined)) return;
+    const blocks = this.#ids!.add(id, outcome, now, idsKept, via);
+    this.draft.rememberId(id, outcome, now, idsKept, blocks, via);
   }
 
   /** Lets the next commit remove what was deleted. `now` is the time for which the job was prepared. */
