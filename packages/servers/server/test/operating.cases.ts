@@ -125,6 +125,23 @@ test.serial("failed jobs and runs are retried, deleted and cancelled [slow]", as
   t.like(JSON.parse(await ask("runs get order 7")), { status: "cancelled" });
 });
 
+test.serial("runs retry takes the number of a step that shares its name [slow]", async (t) => {
+  const { cluster, ask } = await start(t);
+  const paid: number[] = [];
+  const order = defineWorkflow({
+    async run(run) {
+      for (const to of [0, 1]) await run.step("pay", () => paid.push(to));
+      if (paid.length === 2) throw new Error("No");
+    },
+  });
+  await (await cluster.objects({ order })).get("order", "1").start();
+  await until(async () => (await ask("runs list order")).startsWith("1 failed"));
+  t.regex(await ask("runs retry order 1 --from pay"), /such as --from-number 1\./);
+  t.is(await ask("runs retry order 1 --from-number 0"), "1 retried");
+  await until(() => paid.length === 4);
+  t.deepEqual(paid, [0, 1, 0, 1]);
+});
+
 test.serial("the commands for runs name the flag that a run needs [slow]", async (t) => {
   const { cluster, ask } = await start(t);
   const awaiting = (event) => defineWorkflow({ run: (run) => run.waitForEvent(event) });

@@ -1,6 +1,6 @@
 // The application that runs in the worlds.
 import { defineObject, type ObjectContext } from "../src/index.ts";
-import { defineWorkflow, WorkflowCancelledError } from "../src/workflows/index.ts";
+import { defineWorkflow, type StepOptions, WorkflowCancelledError } from "../src/workflows/index.ts";
 import type { Observer } from "./observer.ts";
 import { defineRepairs } from "./repairs.ts";
 
@@ -138,8 +138,8 @@ function defineWorkflows({ observer, pause }: Surroundings) {
   const order = defineWorkflow({
     async run(run, { takesMs, sleepMs, fails, hasChild, hasRefund }: Order) {
       const results: string[] = [];
-      const step = async (name: string, fails = 0): Promise<number> =>
-        results.push(await run.step(name, work(run.id, name, [...results], takesMs, fails), retries));
+      const step = async (name: string, fails = 0, options: StepOptions = retries): Promise<number> =>
+        results.push(await run.step(name, work(run.id, name, [...results], takesMs, fails), options));
       try {
         if (hasRefund)
           await run
@@ -161,7 +161,7 @@ function defineWorkflows({ observer, pause }: Surroundings) {
       } catch (error) {
         if (!(error instanceof WorkflowCancelledError)) throw error;
       }
-      await step("last");
+      await step("last", 0, run.isCancelled ? { ...retries, cleanup: true } : retries);
       return results;
     },
   });

@@ -1,5 +1,6 @@
 import "./workflows/oldest-runs.cases.ts";
 import "./workflows/run-retries.cases.ts";
+import "./workflows/refusals.cases.ts";
 import "./workflows/search.cases.ts";
 import "./workflows/definitions.cases.ts";
 import "./workflows/limiter.cases.ts";

@@ -90,6 +90,11 @@ export function runCommands(program: Command): void {
   gatewayCommand(runs, "get <workflow> <id>", "print a run with its steps").action(getRun);
   withStatus("retry <workflow> [id]", "continue failed or blocked runs; a worker must be up")
     .option("--from <step>", "repeat this step and all later ones")
+    .addOption(
+      new Option("--from-number <number>", "like --from, for a step that shares its name")
+        .argParser(whole(0, Number.MAX_SAFE_INTEGER))
+        .conflicts("from"),
+    )
     .option("--to-version <number>", "continue with this version of the workflow", positive)
     .action((type, id, options) => changeRuns("retry", type, id, options));
   withStatus("resume <workflow> [id]", "continue parked runs").action((type, id, options) =>

@@ -110,8 +110,8 @@ test("a job whose report is lost times out with a warning", async (t) => {
   t.regex(warnings.join(), /"book" times out.*report has not arrived/);
 });
 
-test("only cleanup follows a cancellation, and an earlier cancellation replays as it ran [slow]", async (t) => {
-  const { cluster, deploy, warnings } = await open(t);
+test("only cleanup follows a cancellation, and a refused call fails the run [slow]", async (t) => {
+  const { cluster, deploy } = await open(t);
   const log = [];
   const bulk = async (run, rows) => {
     await run.sleep("first", day).catch(() => {});
@@ -125,17 +125,12 @@ test("only cleanup follows a cancellation, and an earlier cancellation replays a
     await objects.get("bulk", id).cancel();
     await cluster.advance(1_000);
   };
-  await cancel(await deploy({ bulk: flow(bulk) }), "old", 2);
-  const objects = await deploy({ bulk: flow(bulk, { afterCancel: "cleanup" }) });
+  const objects = await deploy({ bulk: flow(bulk) });
   await cancel(objects, "new", 2);
   await cancel(objects, "endless", -1);
   await cluster.advance(2 * hour);
-  t.deepEqual(log, ["send old", "send old", "undo new", "undo old"]);
-  for (const id of ["old", "new", "endless"]) t.is(await statusOf(objects, "bulk", id), "cancelled");
-  t.deepEqual(
-    warnings.map((text) => /"old".*force.*afterCancel/.test(text)),
-    [true],
-  );
+  t.deepEqual(log, ["undo new"]);
+  for (const id of ["new", "endless"]) t.is(await statusOf(objects, "bulk", id), "failed");
 });
 
 test("a failed run stays with its cancelled child, unless keepMs is set [slow]", async (t) => {

@@ -127,26 +127,11 @@ test("rules: a waiting job keeps its slot, which is a problem only if nothing mo
 });
 
 // The sizes are in thousandths of the quota.
-for (const [title, { keys, each, jobs, isClient, done = 0, isSplit, shards }, left] of [
-  ["a backlog deletes no failed run in vain", { keys: 200, each: 1, jobs: 780 }, 5],
-  [
-    "a backlog deletes no failed run of a client in vain [slow]",
-    { keys: 200, each: 1, jobs: 780, isClient: true },
-    5,
-  ],
-  ["a backlog deletes failed runs if that makes room [slow]", { keys: 0, each: 50, jobs: 710 }, 4],
-  ["a store that alone fills the quota loses its failed runs [slow]", { keys: 900, each: 1, jobs: 0 }, 0],
-  ["older failed runs go after a completed one", { keys: 700, each: 20, jobs: 0, done: 60 }, 5],
-  [
-    "the failed runs of two workers make room together [slow]",
-    { keys: 205, each: 30, jobs: 745, isClient: true, isSplit: true },
-    0,
-  ],
-  [
-    "a backlog deletes no failed run of shards in vain [slow]",
-    { keys: 200, each: 1, jobs: 780, shards: 2 },
-    5,
-  ],
+for (const [title, { keys, each, jobs, isClient, done = 0, shards }] of [
+  ["a backlog deletes no failed run", { keys: 0, each: 50, jobs: 710 }],
+  ["a backlog deletes no failed run of a client [slow]", { keys: 0, each: 50, jobs: 710, isClient: true }],
+  ["a backlog deletes no failed run of shards [slow]", { keys: 200, each: 1, jobs: 780, shards: 2 }],
+  ["a store that alone fills the quota keeps its failed runs", { keys: 800, each: 20, jobs: 0, done: 10 }],
 ])
   test(`rules: ${title}`, async (t) => {
     const nodes = new Nodes("backlog", ["a"]);
@@ -164,12 +149,10 @@ for (const [title, { keys, each, jobs, isClient, done = 0, isSplit, shards }, le
       const { clock, random } = node.host;
       using link = new Link({ clock, random, dial: (signal) => dialerOf(node)(signal, token) });
       const worker = isClient ? await openClient(link, { logger: loggerInto([]) }) : node;
-      const order = defineWorkflow({ run: (_, [fails, text]) => (fails ? fail() : text) });
-      const objects = await worker.objects({ order });
-      const second = isSplit && (await node.objects({ refund: order }));
+      const run = (_, [fails, text]) => (fails ? fail() : text);
+      const objects = await worker.objects({ order: defineWorkflow({ run }) });
       for (let i = 0; i < 6; i++) {
-        const run = second && i < 2 ? second.get("refund", `${i}`) : objects.get("order", `${i}`);
-        await run.start([i < 5, data(i < 5 ? each : done)]);
+        await objects.get("order", `${i}`).start([i < 5, data(i < 5 ? each : done)]);
         await sleep(node, 1);
       }
       await sleep(node, 3_000);
@@ -177,10 +160,20 @@ for (const [title, { keys, each, jobs, isClient, done = 0, isSplit, shards }, le
       await sleep(node, 7_000);
       // The completed run is deleted in each case.
       const { runs } = await runsOf(objects).search({ type: "order" });
-      if (second) runs.push(...(await runsOf(second).search({ type: "refund" })).runs);
       t.deepEqual(
         runs.map(({ status }) => status),
-        Array(left).fill("failed"),
+        Array(5).fill("failed"),
       );
+      if (jobs > 0) return;
+      const { code } = await t.throwsAsync(async () => {
+        for (let i = 0; i < 20; i++) await objects.get("order", `new ${i}`).start([true, data(20)]);
+      });
+      t.is(code, "OBJECTS_LIMIT");
+      // A release that accepts the loss makes room.
+      await objects[Symbol.asyncDispose]();
+      const next = await worker.objects({ order: defineWorkflow({ run, keepMs: 1_000 }) });
+      await sleep(node, 7_000);
+      t.true(await next.get("order", "next").start([false, data(20)]));
+      t.is(await runsOf(next).get("order", "0"), null);
     });
   });

@@ -2,6 +2,7 @@ import { messagesOf } from "@coterie/node-kit";
 import { validateInput } from "@coterie/service-blocks/internal";
 import { isInvalidInput, runtimeOf } from "../core/runtime.ts";
 import { encode } from "../core/values/json.ts";
+import { warnIfGoingOn } from "../legacy/open-cancellations.ts";
 import { dropOldItems, renew } from "./continue-as-new.ts";
 import {
   WorkflowCancelledError,
@@ -11,8 +12,8 @@ import {
 } from "./errors.ts";
 import { continueFailureHook } from "./failure-hook.ts";
 import { isRetryDue, watchJobs } from "./jobs/job-retries.ts";
-import { infoOf, shortened, storable } from "./limits.ts";
-import { type Command, Execution, labelOf, openStepOf, spoken } from "./replay/execution.ts";
+import { infoOf, storable } from "./limits.ts";
+import { type Command, Execution, labelOf, openStepOf } from "./replay/execution.ts";
 import { executionOf, outcomeAt, turnsOf } from "./replay/history.ts";
 import { expire, expiryOf, mayBeRetried } from "./retention/retention.ts";
 import { beginTrace, recordRun, recordWait } from "./run-spans.ts";
@@ -232,7 +233,7 @@ class Advance {
         return execution.mistake;
       }
       next.take?.();
-      this.#warnIfGoingOn(commands);
+      warnIfGoingOn(this.#object, commands);
       const turn = {
         cause,
         at: now,
@@ -250,7 +251,8 @@ class Advance {
         if (execution.open.has(command.number)) run.open.push(openStepOf(command, now));
     }
     if (execution.ending !== undefined && isOver(execution)) {
-      if ("value" in execution.ending) this.#warnOfForgotten(execution);
+      const skipped = this.#skippedWork(execution);
+      if (skipped) return void this.#end({ thrown: skipped });
       if (execution.next === undefined || run.cancellation?.isDelivered)
         return void this.#end(execution.ending);
       this.#stopSteps(new WorkflowCancelledError(hasEndedText));
@@ -275,6 +277,18 @@ class Advance {
     this.#parkIfExhausted();
     this.#object.memory.set(Execution, { execution, digest: run.digest });
     if (this.#hasMore) this.#continueInNextCall();
+  }
+
+  /** A run must not end as completed or cancelled if work that its function has called is missing. */
+  #skippedWork(execution: Execution): WorkflowUsageError | undefined {
+    const { ending, refusedCall } = execution;
+    const { cancellation } = this.#run;
+    if (refusedCall === undefined) return "value" in ending! ? execution.missingAwait() : undefined;
+    cancellation!.hasRefused = true;
+    if ("thrown" in ending! && !isCancellation(ending.thrown)) return undefined;
+    return new WorkflowUsageError(
+      `The run was cancelled, so ${refusedCall} has not started. If it is cleanup, give it { cleanup: true }. Otherwise, let the function rethrow WorkflowCancelledError. Then call retry, which only finishes the cancellation.`,
+    );
   }
 
   /** Stores the outcomes of attempts that the function cannot take. Only this process knows them. */
@@ -308,30 +322,6 @@ class Advance {
     return this.#isCancelling || ending !== undefined;
   }
 
-  #warnIfGoingOn(commands: readonly Command[]): void {
-    const { cancellation } = this.#run;
-    if (!cancellation?.isDelivered || cancellation.hasWarned) return;
-    const command = commands.find(({ cleanup }) => cleanup !== "marked");
-    if (command === undefined) return;
-    cancellation.hasWarned = true;
-    const { type, name } = this.#object;
-    runtimeOf(this.#object).warn(
-      `Run "${name}" of ${type} was cancelled, but goes on with ${spoken(labelOf(command))}. To end this run without cleanup, cancel it with { force: true }. For later cancellations, mark cleanup with { cleanup: true }, and give the workflow afterCancel: "cleanup" to stop all other work.`,
-    );
-  }
-
-  #warnOfForgotten({ open }: Execution): void {
-    const labels = [...open.values()]
-      .filter(({ promise }) => !promise.isAwaited)
-      .map(labelOf)
-      .map(spoken);
-    if (labels.length === 0) return;
-    const { type, name, objects } = this.#object;
-    objects.host.warn(
-      `Run "${name}" of ${type} has returned without awaiting ${shortened(labels.join(", "), 500)}. Open steps are aborted or never start. Add the missing await.`,
-    );
-  }
-
   /** If several steps can end, as after a downtime, the function gets them in the order of their times. */
   async #nextCause(execution: Execution): Promise<Next | undefined> {
     const run = this.#run;
@@ -341,8 +331,9 @@ class Advance {
     const isWindingDown = this.#isWindingDown(execution);
     for (const step of run.open) {
       // Work that has ended is recorded before a cancellation, so that the function can compensate for it.
-      if (step.stop || (isWindingDown && isWait(step))) continue;
-      const ready = this.#steps.check(step, execution.open.get(step.number)!);
+      const command = execution.open.get(step.number)!;
+      if (step.stop || (isWindingDown && isWait(step) && !command.cleanup)) continue;
+      const ready = this.#steps.check(step, command);
       if (ready !== undefined) ended.push(ready);
       if (ready !== undefined && (first === undefined || ready.at < first.at)) first = ready;
     }
@@ -363,6 +354,7 @@ class Advance {
         step: { ...info, status },
         endsCleanup,
         hasWritten,
+        isUnstarted: (first.isRefused && step.kind === "child" && !step.isPlainRetry) || undefined,
       },
       take: () => {
         first.take?.();
@@ -378,16 +370,16 @@ class Advance {
     const { cancellation, open } = this.#run;
     const reason = new WorkflowCancelledError(cancellation?.reason ?? hasEndedText);
     let mustWait = false;
-    for (const step of open.filter((step) => !isWait(step))) {
+    for (const step of open) {
       const command = execution.open.get(step.number)!;
       const isKept = mustFinish(command, execution);
+      if (!isKept && isWait(step)) continue;
       if (!isKept) this.#steps.askToStop(step, command, reason);
       mustWait ||= isKept || this.#steps.isRunning(step);
     }
     if (mustWait || !this.#isCancelling) return undefined;
-    const onlyCleanup = this.#workflow.afterCancel === "cleanup" || undefined;
     return {
-      cause: { type: "cancel", reason: cancellation!.reason, onlyCleanup },
+      cause: { type: "cancel", reason: cancellation!.reason, onlyCleanup: true },
       take: () => {
         cancellation!.isDelivered = true;
         this.#stopSteps(reason);

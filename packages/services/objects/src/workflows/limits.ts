@@ -34,8 +34,11 @@ export const workflowTable: OptionTable<WorkflowChoices> = {
   },
   onFailure: { default: null, is: [(hook) => hook === null || typeof hook === "function", "be a function"] },
   afterCancel: {
-    default: "warn",
-    is: [(value) => value === "warn" || value === "cleanup", 'be "warn" or "cleanup"'],
+    default: "cleanup",
+    is: [
+      (value) => value === "cleanup",
+      "be left out, because only calls with { cleanup: true } start after a cancellation",
+    ],
   },
   concurrencyMax: noLimit,
   rateMax: noLimit,
@@ -93,7 +96,7 @@ export const stepTable: OptionTable<StepOptions> = {
 };
 
 /** An option needs a default, so a missing signal is null. */
-type Wait = { timeoutMs?: number; signal?: AbortSignal | null };
+type Wait = { timeoutMs?: number; signal?: AbortSignal | null; cleanup?: boolean };
 
 const isSignal = (value: unknown): boolean =>
   value === null || typeof (value as AbortSignal).throwIfAborted === "function";
@@ -105,15 +108,12 @@ export const waitTable: OptionTable<Wait> = {
     min: Number.NEGATIVE_INFINITY,
     max: Number.POSITIVE_INFINITY,
   },
-};
-
-export const childTable: OptionTable<Wait & StartOptions & { cleanup?: boolean }> = {
-  ...startTable,
-  ...waitTable,
   cleanup: { default: false },
 };
 
-export const taskTable: OptionTable<Wait & StartOptions & { cleanup?: boolean; priority?: number }> = {
+export const childTable: OptionTable<Wait & StartOptions> = { ...startTable, ...waitTable };
+
+export const taskTable: OptionTable<Wait & StartOptions & { priority?: number }> = {
   ...childTable,
   priority: { default: 0, is: [Number.isSafeInteger, "be a whole number"] },
 };

@@ -113,6 +113,8 @@ export interface Ready {
   read(): Outcome | Promise<Outcome>;
   /** Called once the function has taken the outcome. */
   take?(): void;
+  /** The start of the child or job was refused. */
+  readonly isRefused?: true;
 }
 
 /** An outcome that came from outside. It stays in an item until the function takes it. */
@@ -179,7 +181,10 @@ export interface RunState {
   unseen?: readonly { readonly step: number; readonly item: number }[] | undefined;
   events: (Arrival & { readonly name: string })[];
   outbox: Notice[];
-  cancellation?: { readonly reason: string; isDelivered: boolean; hasWarned?: true } | undefined;
+  /** With `hasRefused`, the run has failed because the function made a call without `cleanup` after the cancellation. */
+  cancellation?:
+    | { readonly reason: string; isDelivered: boolean; hasWarned?: true; hasRefused?: true }
+    | undefined;
   /** What was open when the run ended, for a retry. */
   left?: { readonly steps: readonly LeftStep[]; readonly events: RunState["events"] } | undefined;
   retries?: number;
@@ -229,6 +234,8 @@ export type Cause =
       readonly endsCleanup?: true | undefined;
       /** The step has written to the run's stream. */
       readonly hasWritten?: true | undefined;
+      /** The start of the child was refused, so a retry expects no record of it. */
+      readonly isUnstarted?: true | undefined;
     };
 
 /** An entry of the history: a cause, and the steps that the function started in response. */

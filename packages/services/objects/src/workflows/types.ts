@@ -38,8 +38,8 @@ export interface StepOptions {
   /** The time limit of one attempt. Default: ten minutes. */
   readonly holdMsMax?: number;
   /**
-   * Marks a step that undoes other steps. It starts once the other steps have ended, and `cancel` and the end of the run wait
-   * for it. By default, they wait only for a step that directly follows a failure or a cancellation.
+   * Marks a step that undoes other steps. It starts once the other steps have ended, also after a cancellation. `cancel` and the
+   * end of the run wait for it. By default, they wait only for a step that directly follows a failure.
    */
   readonly cleanup?: boolean;
 }
@@ -49,6 +49,8 @@ export interface WaitOptions {
   readonly timeoutMs?: number;
   /** Cancels the wait, which then throws the signal's reason. Only the workflow's function may abort this signal. */
   readonly signal?: AbortSignal;
+  /** Marks a part of the cleanup. It may start after a cancellation, and `cancel` and the end of the run wait for it. Default: false. */
+  readonly cleanup?: boolean;
 }
 
 /** The options of a child or a job. */
@@ -93,7 +95,7 @@ export interface WorkflowRun<Input = never, Events = AnyEvents> {
   /** The wall clock at the start of the run, or when its latest step ended. It is the same in every replay. */
   readonly now: number;
   readonly isCancelled: boolean;
-  sleep(name: string, durationMs: number, options?: Pick<WaitOptions, "signal">): Promise<void>;
+  sleep(name: string, durationMs: number, options?: Pick<WaitOptions, "signal" | "cleanup">): Promise<void>;
   /** Resolves with the value of the oldest event with this name that the run has not got yet. Throws `EventTimeoutError`. */
   waitForEvent<Value = unknown, Name extends keyof Events & string = keyof Events & string>(
     name: Name,
@@ -148,8 +150,8 @@ export interface StartOptions {
 }
 
 export interface RetryOptions {
-  /** The name of the first step to run again. If several steps have it, the latest one, or one that has failed the run since that one started. Default: the step that has failed. */
-  readonly from?: string | undefined;
+  /** The first step to run again: its name if no other step has it, or its number. Default: the step that has failed. */
+  readonly from?: string | number | undefined;
   /** The version of the function that continues the run. Default: the run's own. */
   readonly version?: number | undefined;
 }
@@ -182,11 +184,8 @@ export interface WorkflowSettings<Input = unknown, Given = Input> extends Workfl
   readonly input?: StandardSchema<Given, Input> | undefined;
   /** Is called at least once after a run has failed, and again if it throws. */
   readonly onFailure?: ((failure: RunFailure<NoInfer<Input>>) => unknown) | undefined;
-  /**
-   * With "cleanup", only work with `cleanup: true` starts after a cancellation, and all other calls throw `WorkflowCancelledError`.
-   * Default: "warn", which runs them with a warning.
-   */
-  readonly afterCancel?: "warn" | "cleanup" | undefined;
+  /** @deprecated Has no effect: only calls with `cleanup: true` start after a cancellation. */
+  readonly afterCancel?: "cleanup" | undefined;
   /** How many runs may execute steps or jobs at a time, in the whole cluster. Default: no limit. */
   readonly concurrencyMax?: number | undefined;
   /** How often runs may begin or resume their work within `rateWindowMs`. Default: no limit. */

@@ -169,7 +169,7 @@ test("endings: after cancel, the function undoes steps and children only once th
   const booking = Promise.withResolvers<void>();
   const part = defineWorkflow({
     async run(run) {
-      await run.sleep("wait", day).finally(() => run.sleep("undo", 1_000));
+      await run.sleep("wait", day).finally(() => run.sleep("undo", 1_000, { cleanup: true }));
     },
   });
   const book = async ({ signal }: { signal: AbortSignal }) => {
@@ -182,7 +182,7 @@ test("endings: after cancel, the function undoes steps and children only once th
       try {
         await (run.id === "1" ? run.step("book", book) : run.child("part", "part"));
       } finally {
-        await run.step("release", () => void log.push(`release ${run.id}`));
+        await run.step("release", () => void log.push(`release ${run.id}`), { cleanup: true });
       }
     },
     { part },
@@ -198,7 +198,9 @@ test("endings: after cancel, the function undoes steps and children only once th
 });
 
 test("endings: cancel waits at most ten minutes for a child that does not stop", async (t) => {
-  const part = defineWorkflow({ run: (run) => run.sleep("wait", day).finally(() => run.sleep("undo", day)) });
+  const part = defineWorkflow({
+    run: (run) => run.sleep("wait", day).finally(() => run.sleep("undo", day, { cleanup: true })),
+  });
   const { objects, flow, status } = await started(t, (run) => run.child("part", "part"), { part });
   await flow.cancel();
   await objects.advance(599_000);

@@ -1,50 +1,6 @@
 import test, { type ExecutionContext } from "ava";
-import { defineWorkflow, WorkflowFailedError, type WorkflowStep } from "../../src/workflows/index.ts";
-import { resultOf } from "../support/runs.ts";
-import { testObjects } from "../support/test-objects.ts";
-
-const once = { attemptsMax: 1 };
-
-/** Steps that note their names and keys, and fail while their name is in `broken`. */
-function bench(...names: string[]) {
-  const broken = new Set(names);
-  const log: string[] = [];
-  const keys: Record<string, string[]> = {};
-  const step = (run, name: string, options = {}) =>
-    run.step(
-      name,
-      ({ idempotencyKey: key }: WorkflowStep) => {
-        log.push(name);
-        keys[name] = [...(keys[name] ?? []), key];
-        if (broken.has(name)) throw new Error(`${name} is broken`);
-        return name;
-      },
-      { ...once, ...options },
-    );
-  return { broken, log, step, keysOf: (name: string) => new Set(keys[name]).size };
-}
-
-const defined = (runs) =>
-  Object.fromEntries(
-    Object.entries(runs).map(([type, run]) => [
-      type,
-      defineWorkflow(typeof run === "function" ? { run } : run),
-    ]),
-  );
-
-/** Starts the run "1" of the workflow `flow`, and lets it go as far as it can. */
-async function started(t: ExecutionContext, runs, input?) {
-  const objects = await testObjects(defined(runs), { workWaitMs: 100 });
-  t.teardown(() => objects[Symbol.asyncDispose]());
-  const flow = objects.get("flow", "1");
-  const inspect = async () => {
-    await objects.advance(0);
-    return flow.inspect();
-  };
-  await flow.start(input);
-  await objects.advance(0);
-  return { objects, flow, inspect, result: () => resultOf(objects, "flow", "1") };
-}
+import { WorkflowFailedError } from "../../src/workflows/index.ts";
+import { bench, childAt, defined, marked, once, started, undoing } from "../support/retries.ts";
 
 test("retry: the failed step runs again with its key, and the steps before it do not [slow]", async (t) => {
   const { broken, log, step, keysOf } = bench("b");
@@ -201,14 +157,7 @@ test("retry: a parent that has compensated refuses its child's retry, and does n
   t.deepEqual([await result(), log.join()], ["work", "work,undo,work"]);
 });
 
-const undoing = (undo) => async (error) => {
-  await undo();
-  throw error;
-};
-const childAt = async (objects, run, type: string) =>
-  objects.get(type, (await run.inspect()).steps.find(({ child }) => child).child.id);
-
-test("retry: from means the namesake that has failed the run, and the advice names what it repeats", async (t) => {
+test("retry: the advice has the number of the namesake that has failed the run, and names what it repeats", async (t) => {
   const { step } = bench();
   const paid: number[] = [];
   let isFixed = false;
@@ -224,19 +173,19 @@ test("retry: from means the namesake that has failed the run, and the advice nam
     },
   });
   isFixed = true;
-  await t.throwsAsync(flow.retry(), { message: /from: "pay" }\. .*new idempotency keys.*"notify"\.$/ });
-  await flow.retry({ from: "pay" });
+  await t.throwsAsync(flow.retry(), { message: /from: 3 }\. .*new idempotency keys.*"notify"\.$/ });
+  await flow.retry({ from: 1 });
   await result();
   t.deepEqual(paid, [0, 2, 4, 1, 3]);
 });
 
-test("retry: the advice tells if from means a later namesake, and is plain if it repeats nothing", async (t) => {
+test("retry: the advice has the number of an earlier namesake, and is plain if it repeats nothing", async (t) => {
   const { step } = bench("a", "b");
   const { objects, flow } = await started(t, {
     flow: (run) => step(run, "a").catch(undoing(() => run.step("a", () => {}))),
     other: (run) => step(run, "a").catch(undoing(() => step(run, "b").catch(() => run.sleep("s", 0)))),
   });
-  await t.throwsAsync(flow.retry(), { message: /later step of this name.*new idempotency keys/ });
+  await t.throwsAsync(flow.retry(), { message: /from: 0 }.*new idempotency keys/ });
   await objects.get("other", "1").start();
   await objects.advance(0);
   await t.throwsAsync(objects.get("other", "1").retry(), { message: /"a" } if nothing was undone\.$/ });
@@ -254,7 +203,7 @@ async function cancelledFamily(t: ExecutionContext, refundMs = 0) {
       await step(run, "charge");
       await run
         .sleep("wait", 5_000)
-        .catch(undoing(() => run.sleep("s", refundMs).then(() => step(run, "refund"))));
+        .catch(undoing(() => run.sleep("s", refundMs, marked).then(() => step(run, "refund", marked))));
     },
   });
   await world.objects.advance(1_000);
@@ -313,7 +262,7 @@ test("retry: a run that stays cancelled does not start its compensated child ove
     child: (run) =>
       step(run, "charge")
         .then(() => run.sleep("s", 5_000))
-        .catch(undoing(() => step(run, "refund"))),
+        .catch(undoing(() => step(run, "refund", marked))),
   });
   await flow.cancel();
   await objects.advance(0);
@@ -349,7 +298,7 @@ test("retry: the advice of from names a cancelled child and what it would repeat
     child: (run) =>
       step(run, "charge")
         .then(() => run.sleep("s", 5_000))
-        .catch(undoing(() => step(run, "notice"))),
+        .catch(undoing(() => step(run, "notice", marked))),
   });
   await objects.advance(1_000);
   await t.throwsAsync(flow.retry(), { message: /from: "ship".*"mail".*start over.*"pay".*repeat "charge"/ });
@@ -382,7 +331,7 @@ for (const hasCharged of [true, false])
           if (hasCharged) await step(run, "charge");
           await run
             .sleep("s", 5_000)
-            .catch(undoing(() => step(run, "release").then(() => step(run, "unlock"))));
+            .catch(undoing(() => step(run, "release", marked).then(() => step(run, "unlock", marked))));
         },
       });
       await objects.advance(1_000);
@@ -495,7 +444,7 @@ test("retry: a child gets the input that its parent passes now, and keeps its co
 });
 
 for (const isDeleted of [true, false])
-  test(`retry: a failed child ${isDeleted ? "starts over with a warning after" : "continues within"} its keepMs`, async (t) => {
+  test(`retry: a failed child ${isDeleted ? "starts over only with from after" : "continues within"} its keepMs`, async (t) => {
     const { broken, step, keysOf } = bench("ship");
     const { objects, flow, result } = await started(t, {
       flow: (run) => run.child("order", "order"),
@@ -504,7 +453,9 @@ for (const isDeleted of [true, false])
     await t.throwsAsync(result, { instanceOf: WorkflowFailedError });
     await objects.advance(isDeleted ? 700_000 : 0);
     broken.clear();
-    await flow.retry();
+    if (isDeleted)
+      await t.throwsAsync(flow.retry(), { code: "WORKFLOW_USAGE", message: /no record.*from: "order"/ });
+    await flow.retry(isDeleted ? { from: "order" } : {});
     t.deepEqual(await result(), ["charge", "ship"]);
     t.is(keysOf("charge"), isDeleted ? 2 : 1);
     t.is(/new idempotency keys/.test(objects.warnings.join()), isDeleted);

@@ -202,8 +202,8 @@ test("workflows: cancelling interrupts a long step, reaches children, and lets b
     try {
       await wait(run);
     } finally {
-      await run.sleep("pause", 1_000);
-      await run.step("undo", () => void log.push(`${who} ${run.isCancelled}`));
+      await run.sleep("pause", 1_000, { cleanup: true });
+      await run.step("undo", () => void log.push(`${who} ${run.isCancelled}`), { cleanup: true });
     }
   };
   const long = ({ signal }: WorkflowStep) => {
@@ -430,16 +430,14 @@ test("workflows: the clock of a test waits for a step that takes real time", asy
   await t.throwsAsync(testObjects({ flow }, { workWaitMs: -1 }), { code: "OBJECTS_OPTION" });
 });
 
-test("workflows: a run that returns warns of steps that it never awaited, but not of the losers of a race", async (t) => {
+test("workflows: a run may return before its sleeps and the losers of a race", async (t) => {
   const { objects, result } = await started(t, async (run) => {
     void run.sleep("pause", day);
-    const branch = async () => void (await run.sleep("branch", day));
-    await Promise.race([run.sleep("loser", day), branch(), run.step("winner", () => 1)]);
-    void run.step("mail", () => 1);
+    const branch = async () => void (await run.step("branch", never));
+    await Promise.race([run.step("loser", never), branch(), run.step("winner", () => 1)]);
   });
   await result();
-  t.is(objects.warnings.length, 1);
-  t.regex(objects.warnings[0]!, /without awaiting sleep "pause", step "mail"\./);
+  t.deepEqual(objects.warnings, []);
 });
 
 test("workflows: resultOf names the mismatch of a blocked run when it times out", async (t) => {

@@ -14,6 +14,7 @@ interface RunOptions extends GatewayOptions {
   readonly status?: string;
   readonly limit?: number;
   readonly from?: string;
+  readonly fromNumber?: number;
   readonly toVersion?: number;
 }
 
@@ -67,6 +68,7 @@ function withFlags(message: string): string {
     /^[\w.:/-]+$/.test(step) ? step : `'${step.replaceAll("'", "'\\''")}'`;
   return message
     .replace("to repeat as from,", "to repeat as --from,")
+    .replace(/\{ from: (\d+) \}/, "--from-number $1")
     .replace(/\{ from: "(.*)" \}/, (_, step: string) => `--from ${quoted(step)}`);
 }
 
@@ -98,7 +100,9 @@ export async function changeRuns(
     throw new SettingsError("Give either the id of a run or --status.");
   const [result, refusal] = actions[action];
   const body =
-    action === "retry" ? JSON.stringify({ from: options.from, version: options.toVersion }) : undefined;
+    action === "retry"
+      ? JSON.stringify({ from: options.fromNumber ?? options.from, version: options.toVersion })
+      : undefined;
   let count = 0;
   for await (const run of id === undefined ? runsOf(type, options) : [{ id }]) {
     count++;

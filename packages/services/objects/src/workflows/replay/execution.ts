@@ -97,7 +97,7 @@ const mistakeOf = (text: string): WorkflowChangedError =>
   );
 
 /** How the history identifies a step. */
-export const labelOf = (command: Command): string =>
+export const labelOf = (command: Request): string =>
   `${command.kind} "${command.name}"${command.kind === "child" ? ` of ${command.type}` : ""}`;
 
 /** A label or a kind as messages show it. Histories call a job "task". */
@@ -132,6 +132,8 @@ export class Execution {
   next: { readonly input: unknown } | undefined;
   /** Set if the function has passed an unknown option. Its latest turn must not be stored, and it can get no further one. */
   mistake: WorkflowChangedError | undefined;
+  /** The first call that a cancellation has refused. */
+  refusedCall: string | undefined;
   /** The number of the next step. */
   nextNumber = 0;
   readonly #options: ExecutionOptions;
@@ -146,6 +148,10 @@ export class Execution {
   #refused = 0;
   /** Each rejects a call that was aborted or refused in this turn. */
   readonly #aborted: (() => void)[] = [];
+  /** The steps that have failed before the function awaited them. */
+  readonly #unnoticed: { readonly command: Command; readonly error: StepFailedError }[] = [];
+  /** The steps of the turn in which the function has ended. */
+  #lastStarted: readonly Command[] = [];
 
   constructor(options: ExecutionOptions) {
     this.#options = options;
@@ -155,12 +161,17 @@ export class Execution {
   async turn(cause: Cause, at: number): Promise<Command[]> {
     const started: Command[] = [];
     this.#started = started;
+    if (this.ending === undefined) this.#lastStarted = started;
     this.#now = at;
     const { clock } = this.#options;
     const isFailure = cause.type === "cancel" || (cause.type === "end" && cause.step.status === "failed");
     this.#isAfterFailure = isFailure && !("endsCleanup" in cause && cause.endsCleanup);
-    if (isFailure) await rejectQuietly(clock, () => this.#deliver(cause));
-    else {
+    if (isFailure) {
+      const known = this.#unnoticed.length;
+      await rejectQuietly(clock, () => this.#deliver(cause));
+      // That has attached a handler which is not the function's.
+      for (const { command } of this.#unnoticed.slice(known)) command.promise.isAwaited = false;
+    } else {
       this.#deliver(cause);
       await microtasksDone(clock);
     }
@@ -181,6 +192,26 @@ export class Execution {
     return (
       step &&
       mistakeOf(`The work of step "${step.name}" reads key. Use idempotencyKey, which has that value.`)
+    );
+  }
+
+  /**
+   * For a function that has returned: the work that it has not awaited, and that has failed or not ended. An older step with a
+   * handler may have lost a race. But one of the last turn never starts, whatever has attached that handler.
+   */
+  missingAwait(): WorkflowUsageError | undefined {
+    const failed = this.#unnoticed.filter(({ command }) => !command.promise.isAwaited);
+    const open = [...this.open.values()].filter(
+      (command) =>
+        command.kind !== "sleep" &&
+        command.kind !== "event" &&
+        (!command.promise.isAwaited || this.#lastStarted.includes(command)),
+    );
+    const labels = [...failed.map(({ command }) => command), ...open].map(labelOf).map(spoken);
+    if (labels.length === 0) return undefined;
+    return new WorkflowUsageError(
+      `The function has returned without awaiting ${shortened(labels.join(", "), 500)}. Add the missing await, and call retry.`,
+      failed[0] && { cause: failed[0].error },
     );
   }
 
@@ -225,8 +256,13 @@ export class Execution {
       this.open.delete(cause.number);
       if (status === "completed") command.resolve(copy(cause.value) as never);
       else if (kind === "event") command.reject(new EventTimeoutError(error!.message));
-      else command.reject(new StepFailedError(name, copy(error) as ErrorInfo));
+      else this.#fail(command, new StepFailedError(name, copy(error) as ErrorInfo));
     }
+  }
+
+  #fail(command: Command, error: StepFailedError): void {
+    if (!command.promise.isAwaited) this.#unnoticed.push({ command, error });
+    command.reject(error);
   }
 
   static readonly #withLiveFields = accessors<Execution, Pick<WorkflowRun, "now" | "isCancelled">>({
@@ -254,9 +290,8 @@ export class Execution {
           throw new OptionError(
             'sleep takes a name and milliseconds, at most 100 years: sleep("pause", 500).',
           );
-        if (this.#hasUnknown("sleep", name, options, ["signal"])) return never();
-        const { signal } = waitOf("sleep", options);
-        return this.#start({ kind: "sleep", name, waitMs: Math.max(0, waitMs), signal });
+        if (this.#hasUnknown("sleep", name, options, ["signal", "cleanup"])) return never();
+        return this.#start({ kind: "sleep", name, ...waitOf("sleep", options), waitMs: Math.max(0, waitMs) });
       },
       waitForEvent: (name, options = {}) =>
         this.#hasUnknown("waitForEvent", name, options, waitTable)
@@ -330,7 +365,10 @@ export class Execution {
     const { name } = request;
     checkName(name, "The name of a step");
     this.#demandTurn(name);
-    if (this.#refusal && request.cleanup !== "marked") return this.#refuse(this.#refusal);
+    if (this.#refusal && request.cleanup !== "marked") {
+      this.refusedCall ??= spoken(labelOf(request));
+      return this.#refuse(this.#refusal);
+    }
     // A run that has reached the limit can still undo its work.
     if (this.#count >= stepsMax + (request.cleanup === "marked" ? openStepsMax : 0))
       throw new WorkflowUsageError(
@@ -387,16 +425,20 @@ export class Execution {
 }
 
 /** Throws `OptionError`. */
-function waitOf(call: string, options: WaitOptions): { waitMs: number; signal: AbortSignal | undefined } {
-  const { timeoutMs, signal } = chooseOptions(call, options, waitTable);
-  return { waitMs: Math.max(0, timeoutMs), signal: signal ?? undefined };
+function waitOf(call: string, options: WaitOptions): Pick<Request, "waitMs" | "signal" | "cleanup"> {
+  const { timeoutMs, signal, cleanup } = chooseOptions(call, options, waitTable);
+  return {
+    waitMs: Math.max(0, timeoutMs),
+    signal: signal ?? undefined,
+    cleanup: cleanup ? "marked" : undefined,
+  };
 }
 
 /** Throws `OptionError`. */
 function childOf(
   call: string,
   options: ChildStartOptions,
-): ReturnType<typeof waitOf> & Pick<Request, "cleanup"> & { labels: StartOptions } {
+): ReturnType<typeof waitOf> & { labels: StartOptions } {
   const { timeoutMs, signal, cleanup, ...labels } = chooseOptions(call, options, childTable);
   return {
     waitMs: Math.max(0, timeoutMs),

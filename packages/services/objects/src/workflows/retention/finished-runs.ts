@@ -1,6 +1,6 @@
 import { deleteOldest, errorText } from "@coterie/node-kit";
 import { ChangeWaiter } from "@coterie/service-blocks/internal";
-import { type Base, fullnessOf } from "@coterie/store/internal/face";
+import { fullnessOf } from "@coterie/store/internal/face";
 import { isClient } from "../../core/addresses.ts";
 import { ObjectKeys } from "../../core/keys.ts";
 import { Draft } from "../../core/storage/draft.ts";
@@ -9,10 +9,8 @@ import type { Registry } from "../../node/placement/registry.ts";
 import { type IndexedRun, oldestRuns } from "../search/oldest-runs.ts";
 import { entriesOf, runIn } from "../search/run-index.ts";
 import { hasEnded } from "../state.ts";
-import type { RunStatus } from "../types.ts";
 import { type DeletionParts, deleteRun } from "./delete-run.ts";
-import { FailedRunsSize } from "./failed-runs-size.ts";
-import { idFreeAt } from "./retention.ts";
+import { expiryOf } from "./retention.ts";
 
 type OwnParts = DeletionParts & { readonly registry: Registry };
 
@@ -29,20 +27,18 @@ const awaitedMax = 100_000;
 const batchMax = 64;
 const warnEveryMs = 600_000;
 
-/** Deletes the oldest finished runs of this process's workflows while the store is almost full. */
+/** Deletes the oldest completed and cancelled runs of this process's workflows while the store is almost full. */
 export class FinishedRuns {
   readonly #parts: OwnParts;
   readonly #types: readonly string[];
   /** The sessions that wait for each run, by the key of its record. */
   readonly #awaited: Map<string, Set<string>> = new Map();
-  readonly #failedSize: FailedRunsSize;
   #pass: Promise<Relief> | undefined;
   #warnAt = 0;
 
   constructor(parts: OwnParts) {
     this.#parts = parts;
     this.#types = [...parts.types].flatMap(([type, { workflow }]) => (workflow ? type : []));
-    this.#failedSize = new FailedRunsSize(parts);
   }
 
   /** Must be called when a caller has asked for the result of a run. */
@@ -87,53 +83,36 @@ export class FinishedRuns {
   }
 
   async #deleteOldest(): Promise<Relief> {
-    const { isSharded } = this.#parts;
+    const { isSharded, store, options, stopped: signal } = this.#parts;
     // If only one shard is full, it soon gets a higher limit or hands over keys.
     if (((await this.#fullness()) ?? 0) < highShare) return isSharded ? "soon" : "none";
     const seen = new Set<Relief>();
-    const fillsAlone = (await this.#ownShare()) >= highShare;
-    await this.#deleteUntil(
-      ["completed", "cancelled"],
-      seen,
-      async () => ((await this.#fullness()) ?? 0) < lowShare,
-    );
-    if (fillsAlone)
-      await this.#deleteUntil(["failed"], seen, async () => (await this.#ownShare()) < lowShare);
-    // Failed runs wait for a retry. For a backlog of jobs, they go only if that helps, and only as many as it takes.
-    if (await this.#wouldFailedRunsHelp())
-      await this.#deleteUntil(["failed"], seen, async () => ((await this.#fullness()) ?? 0) < highShare);
+    const stored = { store, prefix: options.prefix };
+    await this.#deleteUntilLow(this.#expiredFailures(), seen);
+    await this.#deleteUntilLow(oldestRuns(stored, this.#types, ["completed", "cancelled"], { signal }), seen);
     if (seen.has("deleted")) return "deleted";
     // Another worker may have made room in the meantime.
     return seen.has("soon") || ((await this.#fullness()) ?? 1) < highShare ? "soon" : "none";
   }
 
-  async #ownUse(): ReturnType<NonNullable<Base["ownUse"]>> {
-    const { store, stopped: signal } = this.#parts;
-    return (store as { readonly base?: Base }).base?.ownUse?.({ signal }) ?? null;
+  /**
+   * Only its record keeps a failed run's work from being repeated, so it stays unless its workflow has `keepMs`. If a release has
+   * added that option, the run's alarm may be up to a week away.
+   */
+  async *#expiredFailures(): AsyncGenerator<IndexedRun> {
+    const { host, store, options, types, stopped: signal } = this.#parts;
+    for (const [type, { workflow }] of types) {
+      if (workflow?.keepMs === undefined) continue;
+      for await (const run of oldestRuns({ store, prefix: options.prefix }, [type], ["failed"], { signal })) {
+        if (run.startedAt + workflow.keepMs > host.clock.wall()) break;
+        yield run;
+      }
+    }
   }
 
-  async #ownShare(): Promise<number> {
-    return (await this.#ownUse())?.share ?? (await this.#fullness()) ?? 0;
-  }
-
-  async #wouldFailedRunsHelp(): Promise<boolean> {
-    const [use, fullness] = await Promise.all([this.#ownUse(), this.#fullness()]);
-    if (this.#types.length === 0 || use === null || fullness === null || fullness < highShare) return false;
-    // The other workers delete theirs too, and it may take all of them.
-    const members = [...this.#parts.registry.placement.members.values()];
-    const types = new Set([...this.#types, ...members.flatMap(({ workflows }) => [...workflows])]);
-    return this.#failedSize.exceeds(types, use.bytes * (1 - highShare / fullness), use.bytes);
-  }
-
-  async #deleteUntil(
-    statuses: readonly RunStatus[],
-    seen: Set<Relief>,
-    isEnough: () => Promise<boolean>,
-  ): Promise<void> {
-    const { store, options, stopped: signal } = this.#parts;
-    const runs = oldestRuns({ store, prefix: options.prefix }, this.#types, statuses, { signal });
+  async #deleteUntilLow(runs: AsyncGenerator<IndexedRun>, seen: Set<Relief>): Promise<void> {
     // The batches grow, so that a small store loses few runs, and a large one makes room quickly.
-    for (let size = 1; !(await isEnough()); size = Math.min(batchMax, size + 1)) {
+    for (let size = 1; ((await this.#fullness()) ?? 0) >= lowShare; size = Math.min(batchMax, size + 1)) {
       const steps = await Promise.all(Array.from({ length: size }, () => runs.next()));
       const batch = steps.flatMap(({ done, value }) => (done ? [] : this.#delete(value)));
       for (const relief of await Promise.all(batch)) seen.add(relief);
@@ -158,15 +137,15 @@ export class FinishedRuns {
     // The outbox has the result until the parent has stored it.
     if (!run || !hasEnded(run) || run.outbox.length > 0 || run.hook) return "none";
     if (isRecent(run.endedAt!)) return "soon";
-    // The alarm is at the end of `keepMs`, unless a failed run has stayed beyond it.
     const keepMs = this.#parts.types.get(type)?.workflow?.keepMs;
-    const freeAt = run.status === "failed" ? idFreeAt(run, keepMs) : draft.record.alarm;
-    // Only its parent starts a child. The idempotency keys stay the same, unless the parent was retried.
-    const takenUntil = run.parent ? null : freeAt;
+    // The index only proposes runs, and this one may have been retried since.
+    if (run.status === "failed" && (keepMs === undefined || now < expiryOf(run, keepMs))) return "none";
+    // Only its parent starts a child, and with the same idempotency keys. The alarm is at the end of `keepMs`.
+    const takenUntil = run.parent || run.status === "failed" ? null : draft.record.alarm;
     if (!(await deleteRun(this.#parts, draft, entriesOf(options.prefix, type, id, run), takenUntil)))
       return "soon";
     this.#awaited.delete(keys.record);
-    this.#warn(keys, now - run.endedAt!);
+    if (run.status !== "failed") this.#warn(keys, now - run.endedAt!);
     return "deleted";
   }
 

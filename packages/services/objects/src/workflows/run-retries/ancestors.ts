@@ -1,42 +1,58 @@
 // An ancestor may have undone what a child's retry would continue. The child reads its ancestors from the store, so they need no worker.
-import { runtimeOf } from "../../core/runtime.ts";
 import type { Item, Objects } from "../../definition.ts";
 import { infoOf } from "../limits.ts";
 import { itemsOf } from "../retention/repeated-work.ts";
 import { readRun } from "../search/run-index.ts";
-import { type Address, isTurn, type RunObject, type RunState, stepKeyOf, type Turn } from "../state.ts";
+import {
+  type Address,
+  hasEnded,
+  isTurn,
+  type RunObject,
+  type RunState,
+  stepKeyOf,
+  type Turn,
+} from "../state.ts";
 import { cutAt, isCancelledByCaller, namesOf, readPast, type Target } from "./rewind.ts";
 
 export async function askAncestors(
   object: RunObject,
 ): Promise<Pick<Target, "objection" | "isAncestorCancelled">> {
-  const { objects, type, name } = object;
+  const { objects, name } = object;
   const own = object.state.run!;
-  let [id, parent, isAncestorCancelled] = [name, own.parent, false];
-  // The retry only lets this run get its cancellation.
-  if (own.status === "blocked" && own.cancellation?.isDelivered === false)
+  let [id, below, isAncestorCancelled] = [name, own, false];
+  // The retry only lets this run get or finish its cancellation.
+  if (own.cancellation?.hasRefused || (own.status === "blocked" && own.cancellation?.isDelivered === false))
     return { isAncestorCancelled: true };
-  while (parent) {
+  while (below.parent) {
+    const { parent } = below;
+    const who = `"${parent.id}" of ${parent.type}`;
     const found = await readRun(objects, parent.type, parent.id, {}).catch((error: unknown) => {
       if (infoOf(error).code !== "COTERIE_ACCESS_DENIED") throw error;
     });
-    const who = `"${parent.id}" of ${parent.type}`;
-    if (found?.run.key !== parent.runKey) {
-      runtimeOf(object).warn(
-        `Run "${name}" of ${type} is retried, but its ancestor ${who} was deleted or cannot be read. Check whether that run has undone earlier work.`,
-      );
-      break;
-    }
-    const deed = await deedSince(objects, parent, found.run, id);
-    const { status } = found.run;
+    if (found?.run.key !== parent.runKey)
+      return {
+        objection: `The ancestor ${who} was deleted or cannot be read, and may have undone earlier steps.`,
+      };
+    const { run } = found;
+    const step = run.open.find((step) => stepKeyOf(run, step) === id);
+    const deed = step ? undefined : await deedSince(objects, parent, run, id);
+    const { status } = run;
     const advice = status === "failed" || status === "blocked" ? "Retry that run." : `That run is ${status}.`;
     if (deed)
       return { objection: `The ancestor ${who} has ${deed}, which may have undone earlier steps. ${advice}` };
-    isAncestorCancelled ||= own.cancellation !== undefined && isCancelledByCaller(found.run);
-    [id, parent] = [parent.id, found.run.parent];
+    // A report that is on its way cannot be taken back. It leaves the outbox only after the parent has stored it.
+    const mayReact = step ? step.report || step.stop || isReporting(below) : !hasEnded(run);
+    if (mayReact)
+      return {
+        objection: `The ancestor ${who} may still react to the failure, and undo earlier steps. Try again once that run has ended.`,
+      };
+    isAncestorCancelled ||= own.cancellation !== undefined && isCancelledByCaller(run);
+    [id, below] = [parent.id, run];
   }
   return { isAncestorCancelled };
 }
+
+const isReporting = ({ outbox }: RunState): boolean => outbox.some(({ kind }) => kind === "report");
 
 /** What the run has done since it has stopped waiting for its child. */
 async function deedSince(
@@ -45,7 +61,6 @@ async function deedSince(
   run: RunState,
   id: string,
 ): Promise<string | undefined> {
-  if (run.open.some((step) => stepKeyOf(run, step) === id)) return;
   const past = await readPast(run, storedTurns(objects, at, run));
   const child = past.work.find((step) => step.isChild && stepKeyOf(run, step) === id);
   if (!child) return "gone on without its child";

@@ -1,4 +1,5 @@
 // The methods that retry a run, and that pass a retry on between a run and its children and jobs.
+import { OptionError } from "@coterie/host";
 import { chooseOptions, type OptionTable } from "@coterie/node-kit";
 import { validateInput } from "@coterie/service-blocks/internal";
 import { runtimeOf } from "../../core/runtime.ts";
@@ -26,9 +27,18 @@ import { askAncestors } from "./ancestors.ts";
 import { rewind, type StartOverError, type Target } from "./rewind.ts";
 
 const retryTable: OptionTable<RetryOptions> = {
-  from: { default: "" },
+  from: {
+    default: "",
+    is: [
+      (from) => typeof from === "string" || (Number.isSafeInteger(from) && (from as number) >= 0),
+      "be the name or the number of a step",
+    ],
+  },
   version: { default: 1, min: 1, whole: true },
 };
+
+const deletedText = ({ name, type }: RunObject): string =>
+  `The child "${name}" of ${type} has no record, as after its keepMs. A retry would start it over, and repeat its steps with new idempotency keys.`;
 
 export function repairMethods(workflow: Workflow, driver: Driver): RunMethods {
   /** Returns the reason if the run cannot be retried without a decision. */
@@ -49,7 +59,7 @@ export function repairMethods(workflow: Workflow, driver: Driver): RunMethods {
     async retry(object, options: RetryOptions = {}) {
       chooseOptions("retry", options, retryTable);
       const { from, version } = options;
-      if (from !== undefined) checkName(from, "from");
+      if (typeof from === "string") checkName(from, "from");
       if (version !== undefined && !workflow.functions.has(version))
         throw new WorkflowUsageError(`${object.type} has no version ${version}.`);
       const run = existing(object);
@@ -104,8 +114,8 @@ export function repairMethods(workflow: Workflow, driver: Driver): RunMethods {
     /** Returns the reason if a retry of the parent would start this run or a descendant over. */
     async _checkRestart(object) {
       const { run } = object.state;
-      const outcome =
-        run !== null && mayBeRetried(run) && (await tryRewind(object, { isForParent: true, isTrial: true }));
+      if (run === null) return deletedText(object);
+      const outcome = mayBeRetried(run) && (await tryRewind(object, { isForParent: true, isTrial: true }));
       return typeof outcome === "boolean" ? undefined : outcome.reason;
     },
 
@@ -113,8 +123,11 @@ export function repairMethods(workflow: Workflow, driver: Driver): RunMethods {
     async _restartChild(object, parent: Address, given: Start, mayRetry: boolean, isPlain?: boolean) {
       const { run } = object.state;
       if (run === null) {
+        // The parent does not repeat a message after this error, and fails the step.
+        if (isPlain)
+          throw new OptionError(`${deletedText(object)} To do that, pass from to the retry of the top run.`);
         runtimeOf(object).warn(
-          `The retry of run "${parent.id}" of ${parent.type} starts its child "${object.name}" of ${object.type} from the beginning. If that child was deleted after keepMs or in a full store, its steps run again with new idempotency keys. Check for repeated effects.`,
+          `The retry of run "${parent.id}" of ${parent.type} starts its child "${object.name}" of ${object.type} from the beginning, with new idempotency keys.`,
         );
         return void (await start(object, driver, given, parent));
       }

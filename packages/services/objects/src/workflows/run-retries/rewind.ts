@@ -2,7 +2,6 @@
 // replays skip them. Step numbers are never used twice, so late messages for the dropped steps find nothing.
 
 import type { Item } from "../../definition.ts";
-import { chainOf } from "../../inspect/texts.ts";
 import { WorkflowCancelledError, WorkflowUsageError } from "../errors.ts";
 import type { FailedWork } from "../jobs/job-reports.ts";
 import { openStepsMax, shortened } from "../limits.ts";
@@ -31,7 +30,7 @@ const childAnswerMs = 2_000;
 
 /** Where a retry begins. Without `from` and `childId`, it begins at the failure or the cancellation. */
 export interface Target {
-  readonly from?: string | undefined;
+  readonly from?: string | number | undefined;
   /** The child that was retried. */
   readonly childId?: string;
   /** The retry happens only if it continues this step. */
@@ -49,7 +48,7 @@ export interface Target {
   readonly objection?: string;
 }
 
-/** A retry without `from` would start a cancelled child over. `reason` is the message without its advice. */
+/** A retry without `from` would start a cancelled or deleted child over. `reason` is the message without its advice. */
 export type StartOverError = Error & { readonly reason?: string };
 
 const startOverError = (reason: string, advice: string): StartOverError =>
@@ -70,6 +69,7 @@ interface PastStep {
     readonly item: number;
     readonly hasWritten: boolean;
     readonly alias: number;
+    readonly isUnstarted: boolean;
   };
 }
 
@@ -94,18 +94,19 @@ export async function rewind(object: RunObject, workflow: Workflow, target: Targ
   const run = object.state.run!;
   const { from, childId, version = run.version } = target;
   const isPlain = from === undefined && !target.mayStartOver;
-  const keepsCancellation = isPlain && (isCancelledByCaller(run) || !!target.isAncestorCancelled);
-  if (keepsCancellation && run.status === "cancelled") return false;
+  const staysCancelled = isPlain && (isCancelledByCaller(run) || !!target.isAncestorCancelled);
+  if (staysCancelled && run.status === "cancelled") return false;
   if ((run.skipped?.length ?? 0) + Object.keys(run.redone ?? {}).length >= retriesMax)
     throw new WorkflowUsageError("The run was retried too often. Start a new run.");
   const past = await readPast(run, turnsOf(object));
   const steps = [...past.steps.values()];
   let step: PastStep | undefined;
-  if (from !== undefined) step = stepNamed(run, past, from);
+  if (from !== undefined) step = stepFor(run, past, from);
   else if (childId !== undefined) {
     step = steps.findLast(({ end }) => end?.child?.id === childId && end.status === "failed");
     if (step === undefined) return false;
   } else step = past.failed;
+  const keepsCancellation = staysCancelled || (from !== undefined && followsCancel(past, step!));
   let cut = cutAt(past, step);
   // A child that has failed in the cleanup of its parent's cancellation counts as cancelled.
   const cancel = past.turns.slice(0, cut).findIndex(({ type }) => type === "cancel");
@@ -115,12 +116,12 @@ export async function rewind(object: RunObject, workflow: Workflow, target: Targ
   if (mismatch) {
     cut = mismatch.turn;
     if (from !== undefined && cut < step!.started)
-      throw new WorkflowUsageError(`Retry from an earlier step than "${from}". ${mismatch.reason}`);
+      throw new WorkflowUsageError(`Retry from an earlier step than "${step!.name}". ${mismatch.reason}`);
   }
   const repeated = past.work.filter(({ started }) => started >= cut);
   if (from === undefined && repeated.length > 0) {
     if (run.status !== "cancelled" && !isOrphan)
-      throw unclear(run, past, repeated, mismatch, step, await askChildren(object, execution));
+      throw unclear(run, past, repeated, mismatch, step, await askChildren(object, past, execution));
     // The steps that directly follow the cancellation have undone the child's work. If the child then failed, any step may still count.
     const done = past.work.filter((one) => isOrphan || (one.started !== past.last && mayBeDone(run, one)));
     if (isPlain && done.length > 0)
@@ -132,7 +133,7 @@ export async function rewind(object: RunObject, workflow: Workflow, target: Targ
   }
   if (target.objection) {
     const last = step ?? steps.at(-1);
-    const advice = last && adviceFor(run, past, last, cut, await askChildren(object, execution));
+    const advice = last && adviceFor(run, past, last, cut, await askChildren(object, past, execution));
     const other = advice
       ? `To retry this child anyway, pass ${advice}`
       : "This child has no step to pass as from.";
@@ -148,7 +149,7 @@ export async function rewind(object: RunObject, workflow: Workflow, target: Targ
   // The run then gets its cancellation again, and continues no job or child.
   const isCancelledAgain = keepsCancellation && dropsCancel;
   if (needs && isCancelledAgain) return false;
-  const [refusal, ...others] = isPlain && !isCancelledAgain ? await askChildren(object, execution) : [];
+  const [refusal, ...others] = isPlain && !isCancelledAgain ? await askChildren(object, past, execution) : [];
   if (refusal)
     throw startOverError(
       refusal.reason,
@@ -172,15 +173,28 @@ export async function rewind(object: RunObject, workflow: Workflow, target: Targ
 type Restart = { readonly number: number; readonly reason: string };
 
 /** Finds the descendants that would start over. A child that does not answer now refuses later, at its restart. */
-async function askChildren({ objects, state }: RunObject, { open }: Execution): Promise<Restart[]> {
+async function askChildren(
+  { objects, state }: RunObject,
+  past: Past,
+  { open }: Execution,
+): Promise<Restart[]> {
+  const run = state.run!;
   const answers = [...open.values()].map(async (command) => {
-    if (command.kind !== "child") return;
+    if (command.kind !== "child" || !needsRecord(run, past.steps.get(command.number))) return;
     const reason = await objects
-      .call(command.type, stepKeyOf(state.run!, command), "_checkRestart", [], { timeoutMs: childAnswerMs })
+      .call(command.type, stepKeyOf(run, command), "_checkRestart", [], { timeoutMs: childAnswerMs })
       .catch(() => undefined);
     return typeof reason === "string" ? { number: command.number, reason } : undefined;
   });
   return (await Promise.all(answers)).filter((answer) => answer !== undefined);
+}
+
+/** Whether a retry continues this child from the child's own record. */
+function needsRecord({ open, left }: RunState, step: PastStep | undefined): boolean {
+  if (step === undefined || step.end?.status === "completed" || step.end?.isUnstarted) return false;
+  return ![...open, ...(left?.steps.filter(({ report }) => report) ?? [])].some(
+    ({ number }) => number === step.number,
+  );
 }
 
 function isStepOf(run: RunState, step: PastStep, { key, alias }: FailedWork): boolean {
@@ -207,6 +221,7 @@ export async function readPast(run: RunState, history: AsyncIterable<Item<Turn>>
         alias: cause.alias ?? cause.number,
         item,
         hasWritten: !!cause.hasWritten,
+        isUnstarted: !!cause.isUnstarted,
       };
     if (value.hasEnded || (cause.type === "cancel" && run.status === "cancelled")) last ??= index;
     number = firstNumber ?? number;
@@ -247,26 +262,29 @@ const mayBeDone = ({ left, unseen }: RunState, { number, end, isChild }: PastSte
   !!left?.steps.some((step) => step.number === number && step.report) ||
   !!unseen?.some(({ step }) => step === number);
 
-/** Whether the error of this failed step is the run's error, or one of its causes. */
-const hasFailedRun = ({ status, error }: RunState, { name, end }: PastStep): boolean =>
-  status === "failed" &&
-  chainOf(error!).some(({ message }) =>
-    message.startsWith(`Step "${name}" has failed: ${end!.error!.message}`),
-  );
-
-/** The latest step of the name, or a namesake that has failed the run after that step had started. */
-function stepNamed(run: RunState, past: Past, name: string): PastStep {
+/** The step that `from` means. Throws if there is none, or more than one. */
+function stepFor(run: RunState, past: Past, from: string | number): PastStep {
   const steps = [...past.steps.values()];
-  const latest = steps.findLast((step) => step.name === name);
-  if (!latest)
-    throw new WorkflowUsageError(`The run has no step "${name}". Its steps are: ${namesOf(steps, 500)}.`);
-  const failed = steps
-    .filter((step) => step.name === name && step.end?.status === "failed" && step.end.ended > latest.started)
-    .sort((a, b) => a.end!.ended - b.end!.ended);
-  return failed.find((step) => step === past.failed || hasFailedRun(run, step)) ?? latest;
+  const found = steps.filter(({ name, number }) => name === from || number === from);
+  if (found.length === 0)
+    throw new WorkflowUsageError(
+      `The run has no step ${JSON.stringify(from)}. Its steps are: ${namesOf(steps, 500)}.`,
+    );
+  if (found.length === 1) return found[0]!;
+  const numbers = Object.entries(Object.groupBy(found, ({ end }) => end?.status ?? "unfinished")).map(
+    ([status, same]) => `${shortened(same.map(({ number }) => number).join(", "), 200)} (${status})`,
+  );
+  const example = found.find(({ end }) => end?.status === "failed") ?? found.at(-1)!;
+  throw new WorkflowUsageError(
+    `The run has ${found.length} steps named "${from}", with the numbers ${numbers.join(" and ")}. Pass a number, such as ${adviceFor(run, past, example, past.last, [])}`,
+  );
 }
 
-/** Advises the step's name as `from`, and says what that repeats. `safeIf` ends an advice that repeats nothing. */
+/** Whether the step has started after the function had got a cancellation. */
+const followsCancel = ({ turns }: Past, { started }: PastStep): boolean =>
+  turns.slice(0, started + 1).some(({ type }) => type === "cancel");
+
+/** Advises the step as `from`, and says what that repeats. `safeIf` ends an advice that repeats nothing. */
 function adviceFor(
   run: RunState,
   past: Past,
@@ -275,16 +293,17 @@ function adviceFor(
   restarts: readonly Restart[],
   safeIf = "",
 ): string {
-  const meant = stepNamed(run, past, step.name);
-  const cut = Math.min(cutAt(past, meant), cutMax);
+  const isShared = [...past.steps.values()].some((other) => other !== step && other.name === step.name);
+  const cut = Math.min(cutAt(past, step), cutMax);
   const renewed = past.work.filter((one) =>
-    one.started >= cut ? mayBeDone(run, one) : one === meant && one.end?.status === "completed",
+    one.started >= cut ? mayBeDone(run, one) : one === step && one.end?.status === "completed",
   );
   // Such a child may not have answered, or may still be cleaning up.
   const cancelled = past.work.filter(({ isChild, started, end }) => isChild && started < cut && !end);
   const effects = [
-    meant.number > step.number && meant.end?.status !== "failed" && " That means a later step of this name.",
-    past.turns.slice(cut).some(({ type }) => type === "cancel") && " That drops the run's cancellation.",
+    !followsCancel(past, step) &&
+      past.turns.slice(cut).some(({ type }) => type === "cancel") &&
+      " That drops the run's cancellation.",
     renewed.length > 0 &&
       ` With it, completed work gets new idempotency keys, and takes effect again if the function reaches it: ${namesOf(renewed)}.`,
     run.status !== "blocked" &&
@@ -292,7 +311,7 @@ function adviceFor(
       ` Cancelled children may start over with new keys: ${namesOf(cancelled)}.`,
     shortened(restarts.map(({ reason }) => ` ${reason}`).join(""), 600),
   ].filter(Boolean);
-  return `{ from: "${step.name}" }${effects.length > 0 ? "" : safeIf}.${effects.join("")}`;
+  return `{ from: ${isShared ? step.number : `"${step.name}"`} }${effects.length > 0 ? "" : safeIf}.${effects.join("")}`;
 }
 
 /** The step whose failure has ended the run. Undefined if the function has failed by itself. */
@@ -455,7 +474,7 @@ function reopen(
       batches: end?.hasWritten ? 1 : left?.batches,
     };
   step.alias = run.nextNumber!++;
-  if (kind === "child" && isPlain) step.isPlainRetry = true;
+  if (kind === "child" && isPlain && !end?.isUnstarted) step.isPlainRetry = true;
   if (isRedone) run.redone = { ...run.redone, [number]: step.alias };
   else if (kind === "child") step.restart = end?.child && end.child.id === childId ? "follow" : "retry";
   else if (kind === "task")

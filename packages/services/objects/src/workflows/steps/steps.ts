@@ -100,7 +100,7 @@ export class Steps {
     if (command.kind === "step") return this.attempts.check(step, command);
     const ending = this.#jobs.get(jobKeyOf(this.#run, step))?.ending;
     if (ending !== undefined && "thrown" in ending && isRefusal(ending.thrown))
-      return { step, at: ending.at, read: () => ({ error: infoOf(ending.thrown) }) };
+      return { step, at: ending.at, read: () => ({ error: infoOf(ending.thrown) }), isRefused: true };
     if (until > this.now || step.unsureSince !== undefined) return undefined;
     if (step.kind === "sleep") return { step, at: until, read: () => ({}) };
     if (step.kind === "event") {
@@ -119,7 +119,8 @@ export class Steps {
   launch(commands: ReadonlyMap<number, Command>, mayWork: boolean): void {
     for (const step of this.#run.open) {
       const command = commands.get(step.number)!;
-      if (step.stop || (command.cleanup === "marked" && this.#holdsBack(step, commands))) continue;
+      if (step.stop || isWait(step)) continue;
+      if (command.cleanup === "marked" && this.#holdsBack(step, commands)) continue;
       if (this.#waitsForJobs(step, command)) {
         this.#waiting.add(step);
         continue;
@@ -140,7 +141,7 @@ export class Steps {
 
   /** Work that follows a failure may undo what a cancelled job still does, and work after a retry may repeat it. */
   #waitsForJobs(step: OpenStep, { cleanup, followsFailure }: Command): boolean {
-    if (this.#run.stopping === undefined || isWait(step) || mayBeSent(step)) return false;
+    if (this.#run.stopping === undefined || mayBeSent(step)) return false;
     const mustWait =
       step.kind === "step"
         ? cleanup === "assumed" && step.attempts === 0
