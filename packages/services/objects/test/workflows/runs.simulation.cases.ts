@@ -44,8 +44,8 @@ async function part(run, { note }) {
   try {
     await run.waitForEvent("never");
   } finally {
-    await run.sleep("undo", 3_000);
-    await note(run, "undone");
+    await run.sleep("undo", 3_000, { cleanup: true });
+    await note(run, "undone", { cleanup: true });
   }
 }
 
@@ -267,7 +267,7 @@ test("runs: lost attempts do not use up retries, and a parked run can be resumed
             attemptsMax: 2,
             backoffMs: 1,
           })
-          .finally(() => note(run, "undone")),
+          .finally(() => note(run, "undone", { cleanup: true })),
     },
     async ({ call, restart, pause, log, result }) => {
       const lose = async (times) => {
@@ -319,7 +319,7 @@ test("runs: a step that has ended is recorded before a cancellation, which the f
       async flow(run, { note, pause }) {
         try {
           await run.step("book", () => pause(10));
-          await run.waitForEvent("go").catch(() => note(run, "release"));
+          await run.waitForEvent("go").catch(() => note(run, "release", { cleanup: true }));
         } catch {}
         return "done";
       },
