@@ -183,9 +183,9 @@ for (const isEarly of [false, true])
 const slow = (run, options?) => run.task("charge", 4_000, options);
 const withSibling = (run) => Promise.all([slow(run), pay(run)]);
 const stops = {
-  "a cancellation": { order: (run, refund) => slow(run, { timeoutMs: 2_000 }).catch(refund()) },
+  "a cancellation": { order: (run, refund) => slow(run, { timeoutMs: 2_000 }).catch(refund(marked)) },
   "a cancellation of the parent": {
-    order: (run, refund) => run.child("pay", "pay").catch(refund()),
+    order: (run, refund) => run.child("pay", "pay").catch(refund(marked)),
     pay: (run) => slow(run),
   },
   "a timeout": { order: (run, refund) => slow(run, { timeoutMs: 500 }).catch(refund()) },
@@ -213,7 +213,9 @@ for (const [name, flows] of Object.entries(stops))
   });
 
 test("run's jobs: a cancellation waits for a handler beyond ten minutes, and warns", async (t) => {
-  const shop = await openShop(t, { order: (run, refund) => run.task("charge", 620_000).catch(refund()) });
+  const shop = await openShop(t, {
+    order: (run, refund) => run.task("charge", 620_000).catch(refund(marked)),
+  });
   const id = await shop.start();
   await shop.order.cancel();
   await shop.pass(630_000);
