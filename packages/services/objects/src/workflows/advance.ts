@@ -281,13 +281,15 @@ class Advance {
 
   /** A run must not end as completed or cancelled if work that its function has called is missing. */
   #skippedWork(execution: Execution): WorkflowUsageError | undefined {
-    const { ending, refusedCall } = execution;
+    const { ending, refusedCall, stoppedCall } = execution;
     const { cancellation } = this.#run;
-    if (refusedCall === undefined) return "value" in ending! ? execution.missingAwait() : undefined;
+    if (!refusedCall && !stoppedCall) return "value" in ending! ? execution.missingAwait() : undefined;
     cancellation!.hasRefused = true;
     if ("thrown" in ending! && !isCancellation(ending.thrown)) return undefined;
     return new WorkflowUsageError(
-      `The run was cancelled, so ${refusedCall} has not started. If it is cleanup, give it { cleanup: true }. Otherwise, let the function rethrow WorkflowCancelledError. Then call retry, which only finishes the cancellation.`,
+      stoppedCall
+        ? `The cancellation has stopped ${stoppedCall}, which follows a failure. If it is cleanup, give it { cleanup: true }. Otherwise, give the first step after the failure { cleanup: false }. Then call retry, which only finishes the cancellation.`
+        : `The run was cancelled, so ${refusedCall} has not started. If it is cleanup, give it { cleanup: true }. Otherwise, let the function rethrow WorkflowCancelledError. Then call retry, which only finishes the cancellation.`,
     );
   }
 
@@ -372,7 +374,9 @@ class Advance {
     let mustWait = false;
     for (const step of open) {
       const command = execution.open.get(step.number)!;
-      const isKept = mustFinish(command, execution);
+      // A step that only follows a failure may be a second charge, so it gets no further attempt after a cancellation.
+      const isCutShort = this.#isCancelling && command.cleanup === "assumed" && step.state !== "running";
+      const isKept = !isCutShort && mustFinish(command, execution);
       if (!isKept && isWait(step)) continue;
       if (!isKept) this.#steps.askToStop(step, command, reason);
       mustWait ||= isKept || this.#steps.isRunning(step);

@@ -181,7 +181,7 @@ export interface RunState {
   unseen?: readonly { readonly step: number; readonly item: number }[] | undefined;
   events: (Arrival & { readonly name: string })[];
   outbox: Notice[];
-  /** With `hasRefused`, the run has failed because the function made a call without `cleanup` after the cancellation. */
+  /** With `hasRefused`, the run has failed because the cancellation has refused or stopped a call that may be cleanup. */
   cancellation?:
     | { readonly reason: string; isDelivered: boolean; hasWarned?: true; hasRefused?: true }
     | undefined;

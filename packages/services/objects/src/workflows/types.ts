@@ -39,7 +39,7 @@ export interface StepOptions {
   readonly holdMsMax?: number;
   /**
    * Marks a step that undoes other steps. It starts once the other steps have ended, also after a cancellation. `cancel` and the
-   * end of the run wait for it. By default, they wait only for a step that directly follows a failure.
+   * end of the run wait for it. By default, a cancellation fails the run if it stops a step that directly follows a failure.
    */
   readonly cleanup?: boolean;
 }

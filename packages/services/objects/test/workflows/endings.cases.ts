@@ -142,7 +142,7 @@ test("endings: cancel lets a refund that waits for its retry finish, and the cle
     try {
       await run.step("ship", () => Promise.reject(new Error("Sold out")), { attemptsMax: 1 });
     } catch {
-      await run.step("refund", flaky(log, "refund"));
+      await run.step("refund", flaky(log, "refund"), { cleanup: true });
       await run.step("restock", flaky(log, "restock"), { cleanup: true });
       await run.step("advertise", () => void log.push("advertise"));
     }

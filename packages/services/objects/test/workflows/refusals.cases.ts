@@ -1,7 +1,7 @@
 // A run refuses or fails where it would repeat or skip work. The tests are serial, because each gives its steps little real time.
 import { readFileSync } from "node:fs";
 import test from "ava";
-import { defineWorkflow } from "../../src/workflows/index.ts";
+import { defineWorkflow, type StepOptions } from "../../src/workflows/index.ts";
 import { bench, childAt, defined, marked, once, started, undoing } from "../support/retries.ts";
 import { resultOf } from "../support/runs.ts";
 import { testObjects } from "../support/test-objects.ts";
@@ -169,6 +169,60 @@ test.serial(
     onError = (error) => Promise.reject(error);
     await flow.retry();
     t.deepEqual([(await inspect()).status, log], ["cancelled", ["charge"]]);
+  },
+);
+
+for (const cleanup of [false, true])
+  for (const unlocks of [false, true])
+    test.serial(
+      `cancel: a step that follows a failure gets no further attempt, until cleanup is ${cleanup}${unlocks ? ", before other cleanup" : ""}`,
+      async (t) => {
+        const { broken, log, step, keysOf } = bench("card", "bank");
+        const options: StepOptions = { attemptsMax: 5, backoffMs: 5_000 };
+        const { objects, flow, inspect } = await started(t, {
+          flow: (run) =>
+            step(run, "card")
+              .catch(() => step(run, "bank", options))
+              .then(() => run.sleep("s", 60_000))
+              .finally(() => unlocks && step(run, "unlock", marked)),
+        });
+        broken.clear();
+        await flow.cancel();
+        await objects.advance(20_000);
+        const { status, error } = await inspect();
+        const charges = () => log.filter((name) => name === "bank").length;
+        t.deepEqual([status, charges(), log.includes("unlock")], ["failed", 1, unlocks]);
+        t.regex(error.message, /stopped step "bank".*cleanup: true.*cleanup: false/);
+        Object.assign(options, { cleanup });
+        if (cleanup && unlocks) await t.throwsAsync(flow.retry(), { message: /"bank".*from: "unlock"/ });
+        await flow.retry(cleanup && unlocks ? { from: "unlock" } : {});
+        await objects.advance(20_000);
+        t.deepEqual([(await inspect()).status, charges(), keysOf("bank")], ["cancelled", cleanup ? 2 : 1, 1]);
+      },
+    );
+
+test.serial(
+  "cancel: a compensation ends its attempt, and its next unmarked step fails the run",
+  async (t) => {
+    const { log, step } = bench("ship");
+    const unbooked = Promise.withResolvers<void>();
+    let options = {};
+    const { objects, flow, inspect } = await started(t, {
+      flow: (run) =>
+        step(run, "ship").catch(async () => {
+          await run.step("unbook", () => unbooked.promise);
+          await step(run, "refund", options);
+          await run.sleep("s", 5_000);
+        }),
+    });
+    await flow.cancel();
+    unbooked.resolve();
+    await objects.advance(1_000);
+    t.regex((await inspect()).error.message, /stopped step "refund"/);
+    options = marked;
+    await flow.retry();
+    await objects.advance(1_000);
+    t.deepEqual([(await inspect()).status, log], ["cancelled", ["ship", "refund"]]);
   },
 );
 

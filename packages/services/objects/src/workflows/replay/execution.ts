@@ -72,6 +72,8 @@ export type Command = Request & {
   readonly at: number;
   /** The function has started the step directly after a failure or a cancellation. */
   readonly followsFailure: boolean;
+  /** The work may be an unmarked compensation, so a cancellation that stops it fails the run. */
+  readonly mayUndo: boolean;
   readonly promise: StepPromise;
   resolve(value: never): void;
   reject(error: unknown): void;
@@ -134,6 +136,8 @@ export class Execution {
   mistake: WorkflowChangedError | undefined;
   /** The first call that a cancellation has refused. */
   refusedCall: string | undefined;
+  /** The first work that a cancellation has stopped, although it may have been a compensation. */
+  stoppedCall: string | undefined;
   /** The number of the next step. */
   nextNumber = 0;
   readonly #options: ExecutionOptions;
@@ -143,6 +147,10 @@ export class Execution {
   #now = 0;
   #isCancelled = false;
   #isAfterFailure = false;
+  /** The name of the step that has ended in this turn. */
+  #endedName: string | undefined;
+  /** That step was assumed cleanup, and has completed while the run was winding down. */
+  #isAfterCleanup = false;
   /** Set once only cleanup may start. */
   #refusal: WorkflowCancelledError | undefined;
   #refused = 0;
@@ -166,6 +174,12 @@ export class Execution {
     const { clock } = this.#options;
     const isFailure = cause.type === "cancel" || (cause.type === "end" && cause.step.status === "failed");
     this.#isAfterFailure = isFailure && !("endsCleanup" in cause && cause.endsCleanup);
+    this.#endedName = cause.type === "end" ? cause.step.name : undefined;
+    this.#isAfterCleanup =
+      cause.type === "end" &&
+      !!cause.endsCleanup &&
+      !isFailure &&
+      this.open.get(cause.number)?.cleanup === "assumed";
     if (isFailure) {
       const known = this.#unnoticed.length;
       await rejectQuietly(clock, () => this.#deliver(cause));
@@ -245,7 +259,11 @@ export class Execution {
       );
     } else if (cause.type === "cancel") {
       this.#isCancelled = true;
-      if (cause.onlyCleanup) this.#refusal = new WorkflowCancelledError(cause.reason);
+      if (cause.onlyCleanup) {
+        this.#refusal = new WorkflowCancelledError(cause.reason);
+        const stopped = [...this.open.values()].find(({ mayUndo }) => mayUndo);
+        this.stoppedCall = stopped && spoken(labelOf(stopped));
+      }
       for (const command of this.open.values()) command.reject(new WorkflowCancelledError(cause.reason));
       this.open.clear();
     } else {
@@ -384,6 +402,7 @@ export class Execution {
       number: this.nextNumber++,
       at: this.#now,
       followsFailure: this.#isAfterFailure,
+      mayUndo: this.#mayUndo(request),
       promise,
       resolve,
       reject,
@@ -396,6 +415,12 @@ export class Execution {
     promise.catch(() => {});
     promise.isAwaited = false;
     return promise;
+  }
+
+  /** A step with the name of the failed one is the next round of a loop. */
+  #mayUndo({ kind, name, cleanup }: Request): boolean {
+    if (cleanup === "assumed") return name !== this.#endedName;
+    return this.#isAfterCleanup && kind !== "sleep" && kind !== "event";
   }
 
   /** A loop that catches each error may still reach its cleanup. An endless one ends the run. */

@@ -363,6 +363,11 @@ async function replay(
   for await (const { value } of turnsOf(object)) {
     const turn = execution.turns;
     if (turn === cut) break;
+    // Cleanup that was marked after the cancellation had stopped it runs only if the function gets the cancellation again.
+    const isRefusal = value.cause.type === "cancel" && object.state.run!.cancellation?.hasRefused;
+    const stopped = isRefusal && [...execution.open.values()].find(({ cleanup }) => cleanup === "marked");
+    if (stopped)
+      return { execution, mismatch: { turn, reason: `The cleanup "${stopped.name}" has not completed.` } };
     const reason = await execution.replay(value);
     if (reason !== undefined) return { execution, mismatch: { turn, reason } };
   }
