@@ -177,3 +177,28 @@ for (const [title, { keys, each, jobs, isClient, done = 0, shards }] of [
       t.is(await runsOf(next).get("order", "0"), null);
     });
   });
+
+test("rules: a full store keeps a cancelled child for the retry of its parent", async (t) => {
+  const nodes = new Nodes("child", ["a"]);
+  const disk = { kind: "disk", bytes: 2 ** 30 };
+  const measure = async () => ({ store: disk, queues: disk });
+  await nodes.start("a", { founders: ["a"], measure, quotaBytes: 2 ** 20, log() {} });
+  await nodes.up("a");
+  await nodes.ask("a", async (node) => {
+    let [charges, isBroken] = [0, true];
+    const book = (run) => run.step("book", () => isBroken && fail(), { attemptsMax: 2 });
+    const pay = (run) => run.step("charge", () => charges++).then(() => run.sleep("settle", 10_000));
+    const objects = await node.objects({
+      order: defineWorkflow({ run: (run) => Promise.all([run.child("pay", "pay"), book(run)]) }),
+      pay: defineWorkflow({ run: pay }),
+    });
+    await objects.get("order", "1").start();
+    await sleep(node, 5_000);
+    await (await node.store()).put("key", "x".repeat(970_000));
+    await sleep(node, 7_000);
+    isBroken = false;
+    t.true(await objects.get("order", "1").retry({ from: "book" }));
+    await runsOf(objects).result("order", "1");
+    t.is(charges, 1);
+  });
+});

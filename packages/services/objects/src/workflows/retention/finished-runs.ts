@@ -10,7 +10,7 @@ import { type IndexedRun, oldestRuns } from "../search/oldest-runs.ts";
 import { entriesOf, runIn } from "../search/run-index.ts";
 import { hasEnded } from "../state.ts";
 import { type DeletionParts, deleteRun } from "./delete-run.ts";
-import { expiryOf } from "./retention.ts";
+import { awaitsRetry, expiryOf } from "./retention.ts";
 
 type OwnParts = DeletionParts & { readonly registry: Registry };
 
@@ -138,8 +138,9 @@ export class FinishedRuns {
     if (!run || !hasEnded(run) || run.outbox.length > 0 || run.hook) return "none";
     if (isRecent(run.endedAt!)) return "soon";
     const keepMs = this.#parts.types.get(type)?.workflow?.keepMs;
-    // The index only proposes runs, and this one may have been retried since.
-    if (run.status === "failed" && (keepMs === undefined || now < expiryOf(run, keepMs))) return "none";
+    // The index only proposes runs. This one may have been retried since, or be the cancelled child of a failed run.
+    const isExpired = keepMs !== undefined && now >= expiryOf(run, keepMs);
+    if (!isExpired && (await awaitsRetry({ store, prefix: options.prefix }, run))) return "none";
     // Only its parent starts a child, and with the same idempotency keys. The alarm is at the end of `keepMs`.
     const takenUntil = run.parent || run.status === "failed" ? null : draft.record.alarm;
     if (!(await deleteRun(this.#parts, draft, entriesOf(options.prefix, type, id, run), takenUntil)))

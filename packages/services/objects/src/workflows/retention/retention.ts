@@ -17,13 +17,16 @@ export const mayBeRetried = ({ status, parent }: RunState): boolean =>
 
 /** Deletes a run whose time has passed. One that stays for a retry looks again later, because a release may add `keepMs`. */
 export async function expire(object: RunObject, keepMs: number | undefined): Promise<void> {
-  if (keepMs !== undefined || !(await awaitsRetry(object))) return object.delete();
+  if (keepMs !== undefined || !(await awaitsRetry(object.objects, object.state.run!))) return object.delete();
   object.state.run!.keepMs = undefined;
   object.setAlarm({ afterMs: keepMsDefault });
 }
 
-async function awaitsRetry({ state, objects }: RunObject): Promise<boolean> {
-  const { status, parent } = state.run!;
+/** Whether a retry of this run or of its parent would continue from the run's record. */
+export async function awaitsRetry(
+  objects: Parameters<typeof readRun>[0],
+  { status, parent }: RunState,
+): Promise<boolean> {
   if (status !== "cancelled" || parent === undefined) return status === "failed";
   const found = await readRun(objects, parent.type, parent.id, {}).catch((error: unknown) => {
     if (infoOf(error).code !== "COTERIE_ACCESS_DENIED") throw error;
