@@ -9,9 +9,6 @@ import { dialerOf, loggerInto } from "../support/token-clients.ts";
 
 const [minute, hour, day] = [60_000, 3_600_000, 86_400_000];
 const fail = () => Promise.reject(new Error("down"));
-const schema = (make) => ({
-  "~standard": { version: 1, vendor: "test", validate: (value) => ({ value: make(value) }) },
-});
 
 test("rules: start repeats no completed work, and replaces other failed runs", async (t) => {
   const warnings = [];
@@ -21,28 +18,21 @@ test("rules: start repeats no completed work, and replaces other failed runs", a
   const charge = (run) => run.step("charge", () => 1);
   const order = after(charge);
   const continuing = (run, input) => (input ? charge(run).then(() => run.continueAsNew(null)) : ship(run));
-  let serial = 0;
-  const withId = schema((value) => ({ id: serial++, ...value }));
   const [first, other] = [
-    { cents: 1, to: null },
-    { cents: 2, to: null },
+    { cents: 1, at: 0 },
+    { cents: 1, at: 8 * day },
   ];
   const kept = {
     charged: { run: order },
-    reordered: { run: order, next: { to: null, cents: 1 } },
-    generatedDefault: { run: order, input: withId },
+    otherInput: { run: order, next: other },
     chargedByJob: { run: after((run) => run.task("charge", 1)) },
     chargedByFailedChild: { run: (run) => run.child("pay", "charged", 1) },
     interruptedChild: { run: (run) => Promise.all([run.child("pay", "charged", 1), ship(run)]) },
-    timeDefault: { run: order, input: schema((value) => ({ at: cluster.host.clock.wall(), ...value })) },
     continued: { run: continuing },
   };
   const replaced = {
     recurring: { run: order, keepMs: 7 * day },
-    otherInput: { run: order, next: other },
-    otherCheckedInput: { run: order, input: withId, next: other },
-    smallerInput: { run: order, input: withId, next: { cents: 1 } },
-    otherRenamedInput: { run: order, input: schema(({ cents }) => ({ sum: cents })), next: other },
+    recurringWithOtherInput: { run: order, keepMs: 7 * day, next: other },
     nothingDone: { run: ship },
     onlySlept: { run: after((run) => run.sleep("wait", 10)) },
     nothingDoneByChild: { run: (run) => run.child("pay", "nothingDone", 1) },

@@ -137,7 +137,7 @@ function publicMethods(driver: Driver): Omit<RunControls<unknown>, "retry"> & {
       if (object.name === limiterName) throw new OptionError("This id is reserved. Choose another one.");
       const { input } = driver;
       const value = input ? await validateInput(input, given, `The input of ${object.type}`) : given;
-      return start(object, driver, { value, passed: given, ...labels, isChecked: input !== null });
+      return start(object, driver, { value, ...labels, isChecked: input !== null });
     },
     async send(object, name, value) {
       checkName(name, "The name of an event");
@@ -271,7 +271,7 @@ async function givesWay(object: RunObject, driver: Driver, given: Start): Promis
   if (run.outbox.length > 0 || run.hook) return false;
   if (run.status === "failed") {
     if (object.now < idFreeAt(run, driver.keepMs)) return false;
-    if ((driver.keepMs ?? run.keepMs) !== undefined || !(await repeatsWork(object, given))) return true;
+    if ((driver.keepMs ?? run.keepMs) !== undefined || !(await repeatsWork(object))) return true;
     warnOfRefusal(object);
     return false;
   }

@@ -18,8 +18,6 @@ export interface Start extends StartOptions {
   readonly value?: unknown;
   /** The value is the output of the workflow's schema. */
   readonly isChecked?: boolean;
-  /** What the caller has passed to that schema. It is not stored. */
-  readonly passed?: unknown;
   /** The parent wants to hear of a refused input, so that it can ask its own schema. */
   readonly hasSchema?: true;
   /** The schema in the starting process accepts the value. */

@@ -1,25 +1,16 @@
-// A new run has new idempotency keys. So a start must not replace a failed run whose completed work it would repeat.
+// A new run has new idempotency keys. So a start must not replace a failed run whose completed work it would repeat. Another input
+// does not rule that out, because it may differ only in a timestamp.
 
-import { isDeepStrictEqual } from "node:util";
 import type { Host } from "@coterie/host";
-import { deleteOldest, kindOfValue } from "@coterie/node-kit";
+import { deleteOldest } from "@coterie/node-kit";
 import { ObjectKeys } from "../../core/keys.ts";
 import { runtimeOf } from "../../core/runtime.ts";
-import { copy, decode } from "../../core/values/json.ts";
+import { decode } from "../../core/values/json.ts";
 import type { Objects } from "../../definition.ts";
 import { infoOf } from "../limits.ts";
-import { outcomeAt } from "../replay/history.ts";
 import { readRun } from "../search/run-index.ts";
-import {
-  type HistoryItem,
-  inputItemOf,
-  isTurn,
-  type RunObject,
-  type RunState,
-  type Start,
-} from "../state.ts";
+import { type HistoryItem, isTurn, type RunObject, type RunState } from "../state.ts";
 
-type Fields = Readonly<Record<string, unknown>>;
 type Child = { readonly type: string; readonly id: string };
 
 const childrenMax = 100;
@@ -28,10 +19,7 @@ const warnedMax = 10_000;
 const warned: WeakMap<Host, Set<string>> = new WeakMap();
 
 /** Also true if the records that would tell are deleted. */
-export async function repeatsWork(object: RunObject, start: Start): Promise<boolean> {
-  const { objects, type, name: id, state } = object;
-  // A run that has continued as a new one has dropped its first input.
-  if (!state.run!.continuations && !(await hasSameInput(object, start))) return false;
+export async function repeatsWork({ objects, type, name: id }: RunObject): Promise<boolean> {
   const family: Child[] = [{ type, id }];
   try {
     for (const member of family) {
@@ -55,35 +43,6 @@ export function warnOfRefusal(object: RunObject): void {
   if (keys.size > warnedMax) deleteOldest(keys);
   runtimeOf(object).warn(
     `start does not replace the failed run "${object.name}" of ${object.type}, because a new run could repeat its completed work. Call its retry to continue it. If a start should repeat all steps, including completed ones, give the workflow keepMs.`,
-  );
-}
-
-async function hasSameInput(object: RunObject, { value, passed, isChecked }: Start): Promise<boolean> {
-  const run = object.state.run!;
-  const { value: stored } = await outcomeAt(object, { item: inputItemOf(run) });
-  const input = copy(value, "The input of the run");
-  if (isChecked) return matches(stored, input, passed);
-  if (!run.isInputChecked) return isDeepStrictEqual(stored, input);
-  // Only the stored input has the schema's defaults.
-  return matches(input, stored, input);
-}
-
-/** Compares a value with a schema's output for `passed`. Defaults do not count: they may be times or random ids, or be new. */
-function matches(other: unknown, output: unknown, passed: unknown): boolean {
-  if (passed === undefined && output !== undefined) return true;
-  const all = [other, output, passed];
-  if (
-    !all.every(Array.isArray) &&
-    !all.every((one) => typeof one === "object" && one !== null && kindOfValue(one) === "object")
-  )
-    return isDeepStrictEqual(other, output);
-  const [a, b, source] = all as [Fields, Fields, Fields];
-  // A new property is no default if the schema has made it from one that it has dropped.
-  const hasDropped = Object.keys(source).some((key) => source[key] !== undefined && b[key] === undefined);
-  return Object.keys({ ...a, ...b }).every((key) =>
-    source[key] === undefined && (Array.isArray(b) || (hasDropped && key in a))
-      ? isDeepStrictEqual(a[key], b[key])
-      : matches(a[key], b[key], source[key]),
   );
 }
 
