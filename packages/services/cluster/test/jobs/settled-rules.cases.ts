@@ -155,10 +155,11 @@ for (const [title, { keys, each, jobs, isClient, done = 0, shards }] of [
         Array(5).fill("failed"),
       );
       if (jobs > 0) return;
-      const { code } = await t.throwsAsync(async () => {
+      const { code, message } = await t.throwsAsync(async () => {
         for (let i = 0; i < 20; i++) await objects.get("order", `new ${i}`).start([true, data(20)]);
       });
       t.is(code, "OBJECTS_LIMIT");
+      t.regex(message, /Failed runs stay.*keepMs/);
       // A release that accepts the loss makes room.
       await objects[Symbol.asyncDispose]();
       const next = await worker.objects({ order: defineWorkflow({ run, keepMs: 1_000 }) });

@@ -1,5 +1,6 @@
 import { sleep } from "@coterie/host";
 import { endsWithin } from "@coterie/node-kit";
+import { StoreLimitError } from "@coterie/store";
 import { isFullError } from "@coterie/store/internal/face";
 import type { Request } from "../../core/calls/messages.ts";
 import type { ObjectKeys } from "../../core/keys.ts";
@@ -68,11 +69,11 @@ export class FullStoreCommitter {
         const before = share;
         if (mayBeFavoured) share = Math.max(share, goesOn(commit) ? this.#favour(keys, commit) : shares.end);
         if (share > before) continue;
-        if (clock.now() >= until) throw error;
+        if (clock.now() >= until) throw isRun ? withAdvice(error) : error;
         const pass = this.#finishedRuns.makeRoom();
         // A long pass makes room before it ends.
         const relief = (await endsWithin(clock, pass, { timeoutMs: retryMs })) && (await pass);
-        if (relief === "none") throw error;
+        if (relief === "none") throw isRun ? withAdvice(error) : error;
         if (relief === "soon")
           await sleep(clock, Math.max(0, Math.min(retryMs, until - clock.now())), stopped);
       }
@@ -104,6 +105,11 @@ export class FullStoreCommitter {
     return shares.run + (shares.favoured - shares.run) / place;
   }
 }
+
+const withAdvice = (error: unknown): Error =>
+  new StoreLimitError(
+    `${(error as Error).message} Failed runs stay until you retry them, or give their workflow keepMs.`,
+  );
 
 function goesOn({ record }: Commit): boolean {
   const run = record && runIn(record);
