@@ -375,7 +375,7 @@ class Advance {
     for (const step of open) {
       const command = execution.open.get(step.number)!;
       // A step that only follows a failure may be a second charge, so it gets no further attempt after a cancellation.
-      const isCutShort = this.#isCancelling && command.cleanup === "assumed" && step.state !== "running";
+      const isCutShort = this.#isCancelling && step.state !== "running" && command.cleanup === "assumed";
       const isKept = !isCutShort && mustFinish(command, execution);
       if (!isKept && isWait(step)) continue;
       if (!isKept) this.#steps.askToStop(step, command, reason);
