@@ -146,7 +146,10 @@ function defineWorkflows({ observer, pause }: Surroundings) {
             .step("ship", () => Promise.reject(new Error("sold out")), { attemptsMax: 1 })
             .catch((error) => {
               if (error instanceof WorkflowCancelledError) throw error;
-              return run.step("refund", work(run.id, "refund", [], takesMs, 1), retries);
+              return run.step("refund", work(run.id, "refund", [], takesMs, 1), {
+                ...retries,
+                cleanup: true,
+              });
             });
         await step("first", fails);
         await step("second");

@@ -118,8 +118,8 @@ export const planted: readonly PlantedBug[] = [
     "refund-dropped",
     "A cancellation drops a cleanup step.",
     "workflows/advance.ts",
-    'cleanup === "assumed" &&',
-    "false &&",
+    'cleanup === "marked" ||',
+    "false ||",
     "objects-deployments",
   ),
   bug(
