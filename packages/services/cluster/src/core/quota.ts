@@ -196,12 +196,6 @@ export function steadyShareOf(survey: Survey): number {
   );
 }
 
-/** The store's size, and the share of its limit that it would use without the queues. */
-export function ownUseOf(survey: Survey): { bytes: number; share: number } {
-  const store = survey.groups.store!;
-  return { bytes: bytesOf(store), share: steadyShareOf({ ...survey, groups: { store } }) };
-}
-
 /** How much history one node can keep for each of its shards. Without `quotaBytes`, only its disk or heap counts. */
 export function historyOfNode(
   node: NodeId,

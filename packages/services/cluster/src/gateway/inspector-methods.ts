@@ -35,7 +35,7 @@ const runsFields = {
 const orderFields = {
   ...address,
   action: oneOf("retry", "resume", "cancel", "end", "send"),
-  ...{ id: text(128), startedAt: number, version: number },
+  ...{ id: text(128), startedAt: number, step: number, version: number },
   ...{ text: optional(longText), json: optional(text(256 * 1_024)) },
 };
 

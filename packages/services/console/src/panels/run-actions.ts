@@ -18,7 +18,7 @@ export const runActions = {
   sendAwaited: "Send the event",
 } as const;
 
-/** The second id of an action names a step, an event or a version. No id of a run begins like this. */
+/** The second id of an action has a step's number and name, an event or a version. No id of a run begins like this. */
 export const partId = (name: string | number): string => `:${name}`;
 const partOf = (ids: readonly string[]): string => ids[1]?.slice(1) ?? "";
 
@@ -39,7 +39,7 @@ export const emptyTally = (): Tally => ({ done: 0, skipped: 0, failed: 0, hasWor
 /** The errors of a retry are written for programs. */
 const adviceFor = (error: unknown): string =>
   errorText(error).replace(
-    / (Pass the first step to repeat|To do that, pass) .*/s,
+    / (Pass the first step to repeat|To do that, pass|To retry this child anyway, pass) .*/s,
     " Open the run, open the first step that should run again, and choose “Retry from this step”.",
   );
 
@@ -120,7 +120,7 @@ export function actionsOfRuns(cluster: ConsoleCluster): Action[] {
       on: "problem",
       asksFirst: true,
       explanation: "This step and all later steps run again, also those that have completed.",
-      run: acting("retried", retryRefusal, (text) => ({ action: "retry", text })),
+      run: acting("retried", retryRefusal, (part) => ({ action: "retry", step: Number.parseInt(part, 10) })),
     },
     {
       label: runActions.upgrade,

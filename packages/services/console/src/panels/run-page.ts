@@ -124,7 +124,7 @@ function spanOf(run: RunView, step: Step, isCause: boolean, now: number): Span {
     ...(attempts > 1 ? [{ text: counted(attempts, "attempt"), tone: "warn" } as const] : []),
   ];
   const errorTitle = status === "failed" ? "Error" : "Error of an earlier attempt";
-  const retryFrom = { label: runActions.retryFrom, ids: [idOf(run), partId(name)] };
+  const retryFrom = { label: runActions.retryFrom, ids: [idOf(run), partId(`${number} ${name}`)] };
   return {
     id: String(number),
     cells: [statusCell(step), name, ...notes],
@@ -138,10 +138,7 @@ function spanOf(run: RunView, step: Step, isCause: boolean, now: number): Span {
       ...(error ? [{ title: errorTitle, text: error.details, tone: "bad" } as const] : []),
       ...(result === undefined ? [] : [{ title: "Output", text: result }]),
     ],
-    actions: [
-      ...(canRetry(run) && step.isLastOfName ? [retryFrom] : []),
-      ...(awaitsEvent(step) ? [sendOffer(run, step)] : []),
-    ],
+    actions: [...(canRetry(run) ? [retryFrom] : []), ...(awaitsEvent(step) ? [sendOffer(run, step)] : [])],
   };
 }
 

@@ -74,6 +74,25 @@ test("a retry from an earlier step repeats that step, and looking wakes no run",
   t.is((await user.open(...runPage("order/o1"))).text.match(/completed reserve/g)?.length, 1);
 });
 
+test("a retry from a step means that step, also if a later one has its name", async (t) => {
+  await using node = await testCluster({ onWarning() {} });
+  const user = userOf(node);
+  const paid: number[] = [];
+  const order = defineWorkflow({
+    async run(run) {
+      for (const to of [0, 1]) await run.step("pay", () => paid.push(to));
+      if (paid.length === 2) throw new Error("No");
+    },
+  });
+  const objects = await node.objects({ order });
+  await objects.get("order", "o1").start();
+  await reached(node, "o1", "failed");
+  await user.open(...runPage("order/o1"));
+  await (await user.press("Retry from this step")).press("Retry from this step");
+  await runsOf(objects).result("order", "o1");
+  t.deepEqual(paid, [0, 1, 0, 1]);
+});
+
 test("a waiting run takes an event or a cancellation, also while no worker runs [slow]", async (t) => {
   await using node = await testCluster({ onWarning() {} });
   const user = userOf(node);

@@ -10,8 +10,8 @@ import type { RunOrder, RunOutcome } from "./views.ts";
 /** A worker that was killed stays in the list until its lease ends, and the operator should hear of that soon. */
 const answerMs = 6_000;
 
-function callOf({ action, text, json, version }: RunOrder): [method: string, args: unknown[]] {
-  if (action === "retry") return ["retry", [{ from: text, version }]];
+function callOf({ action, text, step, json, version }: RunOrder): [method: string, args: unknown[]] {
+  if (action === "retry") return ["retry", [{ from: step ?? text, version }]];
   if (action === "resume") return ["resume", []];
   if (action === "cancel") return ["cancel", [text]];
   if (action === "end") return ["cancel", [text, { force: true }]];

@@ -91,11 +91,11 @@ function statusOf(run: RunState, { end, open }: PastStep): StepView["status"] {
   return open.state === "running" ? "running" : "queued";
 }
 
-function stepView(prefix: string, run: RunState, step: PastStep, isLastOfName: boolean): StepView {
+function stepView(prefix: string, run: RunState, step: PastStep): StepView {
   const { number, name, kind, startedAt, end, open } = step;
   const { attempts = 0, lostAttempts = 0, error, child } = end ?? (open && describeStep(run, open)) ?? {};
   return {
-    ...{ number, name, kind, startedAt, attempts, lostAttempts, isLastOfName },
+    ...{ number, name, kind, startedAt, attempts, lostAttempts },
     status: statusOf(run, step),
     endedAt: end?.endedAt,
     until: open?.until,
@@ -114,7 +114,6 @@ export async function readRunView(reading: Reading, query: DetailQuery): Promise
   const { run, record } = found;
   const { steps, isPartial } = await readSteps(reading, query, found);
   const sorted = [...steps.values()].sort((a, b) => a.number - b.number);
-  const lastByName = new Map(sorted.map((step) => [step.name, step]));
   const all = sorted.filter(({ number }) => before === undefined || number < before);
   const [earlier, page] = [all.slice(0, -pageSteps), all.slice(-pageSteps)];
   const notable = earlier.filter(
@@ -131,9 +130,7 @@ export async function readRunView(reading: Reading, query: DetailQuery): Promise
     input: input ? valueText((decode(input.value) as Outcome).value, valueMax) : undefined,
     result: valueText(run.result, valueMax),
     failure: errorView(run.error),
-    steps: [...notable.slice(-pageSteps), ...page].map((step) =>
-      stepView(prefix, run, step, lastByName.get(step.name) === step),
-    ),
+    steps: [...notable.slice(-pageSteps), ...page].map((step) => stepView(prefix, run, step)),
     stream: await readStream(reading, query, found),
     stepCount: steps.size,
     before: earlier.length > 0 ? page[0]!.number : undefined,

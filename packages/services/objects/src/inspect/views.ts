@@ -129,8 +129,6 @@ export interface StepView {
   readonly child: ObjectAddress | undefined;
   /** The id of the step's job. */
   readonly taskId: number | undefined;
-  /** A retry names its first step, and takes the latest step with that name. */
-  readonly isLastOfName: boolean;
 }
 
 export interface RunView extends RunRow {
@@ -207,6 +205,8 @@ export interface RunOrder extends ObjectAddress {
   readonly startedAt?: number | undefined;
   /** The step to retry from, the reason of a cancellation, or the name of an event. */
   readonly text?: string | undefined;
+  /** The number of the step to retry from, in place of its name. */
+  readonly step?: number | undefined;
   /** The value of an event, as JSON. */
   readonly json?: string | undefined;
   /** The version that continues a retried run. */

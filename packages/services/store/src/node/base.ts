@@ -6,12 +6,6 @@ import type { Bytes, KeyRange } from "../core/key-range.ts";
 import type { KeyValue, Version } from "../core/keyspace/versions.ts";
 import type { ExplainFull } from "../errors.ts";
 
-/** The size of the store's data, and its share of the whole quota, whatever the other services take. */
-export interface OwnUse {
-  readonly bytes: number;
-  readonly share: number;
-}
-
 /** The backend of a store: a single group, several shards, or a gateway. */
 export interface Base extends AsyncDisposable {
   propose(command: Command, wait?: Wait): Promise<Result>;
@@ -24,8 +18,6 @@ export interface Base extends AsyncDisposable {
   metrics(): Readonly<Record<string, number>>;
   /** The size of the data as a share of its limit; null if this node holds no data. */
   fullness?(wait: Wait): Promise<number | null>;
-  /** Null if no other service shares the quota. */
-  ownUse?(wait: Wait): Promise<OwnUse | null>;
   /** Set by the code that manages the limit. */
   explainFull?: ExplainFull;
   /** Whether every call goes over a network. */

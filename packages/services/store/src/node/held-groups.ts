@@ -4,7 +4,6 @@ import type { Command, Result } from "../core/commands.ts";
 import type { HistoryAges } from "../core/keyspace/history-ages.ts";
 import type { ExplainFull } from "../errors.ts";
 import type { Store } from "../store.ts";
-import type { OwnUse } from "./base.ts";
 import { Group } from "./group.ts";
 import { Shards } from "./shards/shards.ts";
 import { StoreNode } from "./store-node.ts";
@@ -25,15 +24,9 @@ export interface AgedGroup {
 export const storingAges = (ages: HistoryAges): Command => ({ type: "tick", ages }) as Command;
 
 /** Lets `fullnessOf` report the share of a quota. With undefined, it reports the share of the store's limit. */
-export function reportFullness(
-  store: Store,
-  share: () => number | undefined,
-  explain?: ExplainFull,
-  ownUse?: () => OwnUse | null,
-): void {
+export function reportFullness(store: Store, share: () => number | undefined, explain?: ExplainFull): void {
   if (!(store instanceof StoreNode)) return;
   if (explain) store.base.explainFull = explain;
-  if (ownUse) store.base.ownUse = async () => ownUse();
   const ofLimit = store.base.fullness!.bind(store.base);
   store.base.fullness = async (wait) => share() ?? ofLimit(wait);
 }

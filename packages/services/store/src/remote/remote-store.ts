@@ -16,7 +16,7 @@ import { type Bytes, type KeyRange, oneKey } from "../core/key-range.ts";
 import type { Page } from "../core/keyspace/keyspace.ts";
 import type { KeyValue } from "../core/keyspace/versions.ts";
 import { done, StoreLimitError, StoreOptionError } from "../errors.ts";
-import type { Base, KeptLease, OwnUse, Position, Put, Written } from "../node/base.ts";
+import type { Base, KeptLease, Position, Put, Written } from "../node/base.ts";
 import { StoreNode } from "../node/store-node.ts";
 import { ChangeFeed } from "../node/watches/change-feed.ts";
 import type { Store } from "../store.ts";
@@ -190,10 +190,6 @@ class RemoteBase implements Base {
 
   fullness(wait: Wait): Promise<number | null> {
     return this.#log.call("fullness", null, wait);
-  }
-
-  ownUse(wait: Wait): Promise<OwnUse | null> {
-    return this.#log.call("ownUse", null, wait);
   }
 
   follow(keys: KeyRange, after?: number): Position {

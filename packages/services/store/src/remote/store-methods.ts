@@ -125,12 +125,6 @@ export function storeMethods(
         return logReply(log, await (store as StoreNode).base.fullness!({}));
       },
     },
-    ownUse: {
-      async run(_, { caller }) {
-        rightsOf(caller).demandAny("read");
-        return logReply(log, (await (store as StoreNode).base.ownUse?.({})) ?? null);
-      },
-    },
     changes: {
       isPoll: true,
       run(argument, call) {

@@ -20,7 +20,6 @@ import {
   limitOfNode,
   limitsOf,
   type Offer,
-  ownUseOf,
   type Sizes,
   type Survey,
   sizesOn,
@@ -114,7 +113,6 @@ export class QuotaKeeper implements Disposable {
       store,
       () => (all.some(isFixed) ? undefined : this.#storeShare()),
       () => this.#explainStore(),
-      () => (all.some(isFixed) ? null : ownUseOf(this.#survey())),
     );
     // It throws only when the store stops.
     this.#follow(store).catch(() => {});

@@ -50,7 +50,7 @@ export function remedyFor(service: LimitedService, contents: Contents, limit: Li
     return `New data is accepted again once you ${adviceFor(limit)}.${history}`;
   }
   const texts = {
-    store: `Keys, objects and runs take ${sizeText(contents.store)}: delete keys or objects, or cancel runs. That size includes the ids of deleted runs, which nothing frees before their keepMs ends.`,
+    store: `Keys, objects and runs take ${sizeText(contents.store)}: delete keys or objects, cancel runs, or give keepMs to workflows with failed runs. That size includes the ids of deleted runs, which nothing frees before their keepMs ends.`,
     queues: `Jobs and messages in the queues take ${sizeText(contents.queues)}: add workers, or delete waiting, delayed or failed jobs.`,
   };
   const other = service === "store" ? "queues" : "store";
