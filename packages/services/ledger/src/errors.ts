@@ -70,6 +70,21 @@ export class LedgerDamagedError extends Error {
 }
 
 /**
+ * This member of a shared ledger has no record of the personal data. The data stays on the member that added it.
+ * - May have happened: no
+ * - What to do: Call the member that added the data. If you do not know which one that is, call each. If all throw this error,
+ *   none has the data.
+ */
+export class PersonalDataNotHereError extends Error {
+  readonly code = "LEDGER_PERSONAL_DATA_NOT_HERE";
+  override readonly name = "PersonalDataNotHereError";
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    PersonalDataNotHereError,
+    "ledger.PersonalDataNotHereError",
+  );
+}
+
+/**
  * The total size of the pending appends would exceed `pendingBytesMax`.
  * - May have happened: no
  * - What to do: Wait for earlier appends to complete, then retry.

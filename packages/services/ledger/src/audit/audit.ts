@@ -139,7 +139,7 @@ function unsigned(note: string | undefined): { size: number; root: Uint8Array } 
   }
 }
 
-/** Reports personal data that does not match its salted hash. A missing file means that its data was erased. */
+/** Reports personal data that does not match its salted hash. A missing or empty file means that its data was erased. */
 async function damagedData(disk: Disk): Promise<RawFinding[]> {
   const facts: RawFinding[] = [];
   const data = new PersonalFiles(disk);

@@ -62,8 +62,8 @@ export interface LedgerParts {
   readonly publisher: Publisher;
   /** Called with the reason when the ledger stops after an error. */
   readonly fail?: ((cause: Error) => void) | undefined;
-  /** Called at the first use of `personal`. */
-  readonly onPersonalData?: (() => void) | undefined;
+  /** Whether other members may have personal data. */
+  readonly isShared?: boolean;
   /** Released when the ledger is closed. */
   readonly lock?: AsyncDisposable | undefined;
 }
@@ -86,7 +86,7 @@ export class LedgerNode implements Ledger {
 
   constructor(parts: LedgerParts) {
     this.#parts = parts;
-    this.personal = new PersonalFiles(parts.disk, parts.onPersonalData);
+    this.personal = new PersonalFiles(parts.disk, parts.isShared);
     parts.publisher.onFailure = (cause) => this.#stop(cause);
     parts.writer.onFailure = (cause) => this.#stop(cause);
   }

@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import type { Disk } from "@coterie/node-kit";
 import { type Entry, entryBytes } from "../core/entries/entry.ts";
 import { isSaltedHash, saltBytes, saltedHash, withDigits } from "../core/entries/salted-hash.ts";
-import { LedgerDamagedError, LedgerOptionError } from "../errors.ts";
+import { LedgerDamagedError, LedgerOptionError, PersonalDataNotHereError } from "../errors.ts";
 import { readFile } from "./public-files.ts";
 
 /** Personal data is stored next to the log, never in it. */
@@ -11,6 +11,7 @@ export const personalFolder = "personal";
 /**
  * Personal data that must be erasable, stored outside of the append-only log. Entries contain only a salted hash, which
  * reveals nothing once the data and the salt are erased. In a shared ledger, only the member that added the data has it.
+ * On the others, `read`, `disclose` and `erase` reject with `PersonalDataNotHereError`.
  */
 export interface PersonalData {
   /** Stores data and returns its salted hash for use in an entry. Resolves once the data is durable. */
@@ -27,20 +28,22 @@ export interface PersonalData {
 export class PersonalFiles implements PersonalData {
   readonly #disk: Disk;
   readonly #folders: Set<string> = new Set();
-  #onFirstUse: (() => void) | undefined;
+  readonly #isShared: boolean;
 
-  constructor(disk: Disk, onFirstUse?: () => void) {
+  /** In a shared ledger, erased data leaves an empty file, which tells it from the data of other members. */
+  constructor(disk: Disk, isShared = false) {
     this.#disk = disk;
-    this.#onFirstUse = onFirstUse;
+    this.#isShared = isShared;
   }
 
-  #noteUse(): void {
-    this.#onFirstUse?.();
-    this.#onFirstUse = undefined;
+  #refuseIfShared(hash: string): void {
+    if (this.#isShared)
+      throw new PersonalDataNotHereError(
+        `This member of the shared ledger has no record of the personal data ${hash}, which another member may have. Call the member that added it.`,
+      );
   }
 
   async add(data: Entry): Promise<string> {
-    this.#noteUse();
     const salted = Buffer.concat([randomBytes(saltBytes), entryBytes(data)]);
     const hash = saltedHash(salted);
     const { folder, path } = placeOf(hash);
@@ -65,10 +68,10 @@ export class PersonalFiles implements PersonalData {
   }
 
   async #salted(hash: string): Promise<Uint8Array | undefined> {
-    this.#noteUse();
     const { path } = placeOf(hash);
     const salted = await readFile(this.#disk, path);
-    // If the file has only zeros, a crash interrupted `erase` after it had overwritten the file.
+    if (salted === undefined) this.#refuseIfShared(hash);
+    // If the file has zeros, a crash interrupted `erase` after it had overwritten the file.
     if (salted === undefined || salted.every((byte) => byte === 0)) return undefined;
     if (saltedHash(salted) !== hash)
       throw new LedgerDamagedError(`The personal data in ${path} was changed.`);
@@ -89,16 +92,22 @@ export class PersonalFiles implements PersonalData {
   }
 
   async erase(hash: string): Promise<boolean> {
-    this.#noteUse();
     const { folder, path } = placeOf(hash);
     try {
       await using file = await this.#disk.open(path);
-      // Removing the file alone would leave its bytes on the disk.
-      await file.write(0, [new Uint8Array(await file.size())]);
+      const size = await file.size();
+      // Removing or truncating the file alone would leave its bytes on the disk.
+      await file.write(0, [new Uint8Array(size)]);
       await file.sync();
+      if (this.#isShared) {
+        await file.truncate(0);
+        await file.sync();
+        return size > 0;
+      }
     } catch (error) {
-      if ((error as { code?: unknown }).code === "FILE_NOT_FOUND") return false;
-      throw error;
+      if ((error as { code?: unknown }).code !== "FILE_NOT_FOUND") throw error;
+      this.#refuseIfShared(hash);
+      return false;
     }
     await this.#disk.remove(path);
     await this.#disk.syncFolder(folder);

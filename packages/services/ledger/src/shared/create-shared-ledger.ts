@@ -33,11 +33,7 @@ export async function createSharedLedger(
   writer.log = await openLog(host, { group, voters, stateMachine: machine, timeoutMs, ...founding });
   const { merkleLog, publisher } = machine;
   const fail = (cause: Error): void => host.fail(cause);
-  const onPersonalData = (): void =>
-    host.warn(
-      `The shared ledger "${group}" does not replicate personal data. On other members, \`personal.read\` and \`personal.erase\` do not find it. Call them on the member that added the data.`,
-    );
   return closable(
-    new LedgerNode({ disk, clock, signer, merkleLog, writer, publisher, fail, onPersonalData }),
+    new LedgerNode({ disk, clock, signer, merkleLog, writer, publisher, fail, isShared: true }),
   );
 }
