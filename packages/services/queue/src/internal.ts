@@ -5,5 +5,5 @@ export { type HeldMessage, onAcknowledged } from "./node/delivery/delivery.ts";
 export { queuesFloor } from "./node/floor.ts";
 export type { MessageOutcome, Outcomes } from "./node/history/outcomes.ts";
 export { NamedQueue } from "./node/named-queue.ts";
-export { keepsTurn } from "./node/puts/put-commands.ts";
+export { dueDate, keepsTurn } from "./node/puts/put-commands.ts";
 export { type QueuesNode, queuesMachine } from "./node/queues.ts";

@@ -49,8 +49,9 @@ const flagsOf = ({ machine: { state } }) => [
   state.isVersion10,
   state.isVersion11,
   state.isVersion12,
+  state.isVersion13,
 ];
-const raised = Array(6).fill(true);
+const raised = Array(7).fill(true);
 
 test("an old group has the floor before its first new command, although a member is down, and a restart proposes nothing", async (t) => {
   const { world, ask, upgrades } = await oldGroup();

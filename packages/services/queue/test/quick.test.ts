@@ -4,6 +4,7 @@ import "./delivery/batchers.cases.ts";
 import "./calls.cases.ts";
 import "./forwarding/clusters.cases.ts";
 import "./delivery/consumers.cases.ts";
+import "./keys/due-order.cases.ts";
 import "./keys/key-limits.cases.ts";
 import "./ids/remembered-ids.cases.ts";
 import "./disk/disk.cases.ts";

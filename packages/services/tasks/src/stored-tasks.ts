@@ -1,6 +1,7 @@
 import { type Clock, OptionError, type Wait } from "@coterie/host";
 import { Deadline, isDate } from "@coterie/node-kit";
 import type { Counts, ListMessagesOptions, MessageInfo, Queue, Queues } from "@coterie/queue";
+import { dueDate } from "@coterie/queue/internal";
 import type { OwningRun, TraceContext } from "@coterie/service-blocks/internal";
 import { openQueue } from "./queues/open-queue.ts";
 import { ignoreMissing } from "./queues/queue-tail.ts";
@@ -118,7 +119,8 @@ export class StoredTasks {
     const delayMs = isDate(due) ? Math.max(0, due.getTime() - this.#clock.wall()) : due;
     // With "put", a delayed job stays where it is: first of its key, or aside.
     const keyOrder = message.state === "delayed" ? "put" : "due";
-    return this.#queues.existing(message.queue).reschedule(id, delayMs, { ...time.left, keyOrder });
+    const date = isDate(due) && { [dueDate]: due };
+    return this.#queues.existing(message.queue).reschedule(id, delayMs, { ...time.left, keyOrder, ...date });
   }
 
   /** Creates the queue, so that a name can be paused before its first job. */

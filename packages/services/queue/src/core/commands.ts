@@ -35,6 +35,8 @@ export interface Put {
   readonly awaitedBy?: string;
   /** Replaces the queue's `rememberMs`. Ignored before the upgrade to version 10. */
   readonly rememberMs?: number;
+  /** With `isAside`: when the message is due, by the caller's wall clock. It only orders a key. Ignored before version 13. */
+  readonly dueOrder?: number;
 }
 
 /** A message that is forwarded to another cluster. */

@@ -35,6 +35,8 @@ export const limits = {
   pageBytes: 4_194_304,
   /** How many messages with other keys one query may pass over. */
   skippedMax: 1_000,
+  /** How long a message waits for one of its key with an earlier `dueOrder`. A longer gap comes from a wrong clock. */
+  dueOrderMsMax: 30_000,
   /** Characters of the reason for a rejection. */
   reasonLengthMax: 1_000,
   /** Characters of the record of an error, with its stack and causes. */

@@ -34,8 +34,8 @@ import { State } from "./state.ts";
 export class QueuesMachine {
   readonly commands: ByteCodec<Command> = values<Command>();
   readonly results: ByteCodec<Result> = values<Result>();
-  /** Version 1: `purge` and `move` of messages with keys. Version 2: `Operation`. Versions 3 to 12: `Addition`. */
-  readonly version = 12;
+  /** Version 1: `purge` and `move` of messages with keys. Version 2: `Operation`. Versions 3 to 13: `Addition`. */
+  readonly version = 13;
   state: State = new State();
   /** The number of the latest delivery passed to `onDelivered`. A restored snapshot may contain older and newer deliveries. */
   #reported = 0;

@@ -176,6 +176,8 @@ export interface Message {
   readonly replacement: Replacement | null;
   /** Since version 12. */
   readonly declined: Declined | null;
+  /** Since version 13: the `dueOrder` of its put or its rescheduling, until the message joins its key; 0: none. */
+  readonly dueOrder: number;
   // A snapshot may lack the following fields, so no command may depend on them.
   /** The wall-clock time at which the delay ends; 0: unknown. All members know it for a delay with `shiftedAt`. */
   readonly dueWall: number;
@@ -251,6 +253,7 @@ export const usual: Omit<Message, "id" | "queue" | "body"> = {
   isSuperseded: false,
   replacement: null,
   declined: null,
+  dueOrder: 0,
 };
 
 export const optionalFields = Object.keys(usual) as readonly (keyof typeof usual)[];
@@ -369,6 +372,7 @@ export const unrelated = {
   keyTurn: 0,
   life: null,
   declined: null,
+  dueOrder: 0,
 } as const;
 
 /** Prepares a message for another cluster. Fields that apply only there, such as the priority, move to `onward`. */

@@ -25,6 +25,7 @@ export type Operation = { readonly queue: string; readonly version: 2 } & (
       readonly type: "reschedule";
       readonly ids: readonly number[];
       readonly delayMs: number;
+      readonly dueOrder?: number;
       readonly at?: number;
     }
 );
@@ -49,6 +50,7 @@ type Version3 = { readonly version: 3 } & (
       readonly queue: string;
       readonly id: number;
       readonly delayMs: number;
+      readonly dueOrder?: number;
       readonly at: number;
     }
 );
@@ -90,7 +92,9 @@ export type Addition =
   /** Includes version 10. The other commands of version 11 must follow it. */
   | { readonly type: "upgrade"; readonly version: 11 }
   /** Includes all earlier versions but 6. Changes the effects of existing commands. */
-  | { readonly type: "upgrade"; readonly version: 12 };
+  | { readonly type: "upgrade"; readonly version: 12 }
+  /** Includes version 12. Gives `dueOrder` its effect. */
+  | { readonly type: "upgrade"; readonly version: 13 };
 
 const additions = new Set<string>([
   "upgrade",
@@ -122,6 +126,7 @@ export function* performAddition(state: State, command: Addition, index: number)
       if (command.version === 6) state.followsQuota = true;
       if (command.version >= 11) state.isVersion11 = true;
       if (command.version >= 12) beginVersion12(state);
+      if (command.version >= 13) state.isVersion13 = true;
       return { values: [] };
     case "forget-ids":
       for (const queue of state.queues.values()) yield* forgetIds(state, queue);
@@ -166,7 +171,7 @@ export function* performAddition(state: State, command: Addition, index: number)
       const queue = state.queues.get(command.queue);
       if (queue === undefined) return { refused: "no-queue", queue: command.queue };
       if (queue.settings.forwards !== undefined) return { refused: "elsewhere", queue: queue.name };
-      const delay = state.after(command.delayMs);
+      const delay = { ...state.after(command.delayMs), dueOrder: state.dueOrderOf(command) };
       return yield* changeWaiting(state, queue, [command.id], (message) => {
         if (delay.availableAt === 0) state.update(message, delay);
         else state.add(message, { ...message, ...delay, isAside: true });
@@ -268,7 +273,7 @@ export function* operate(state: State, operation: Operation): Steps<Result> {
       );
     }
     case "reschedule": {
-      const delay = state.after(operation.delayMs);
+      const delay = { ...state.after(operation.delayMs), dueOrder: state.dueOrderOf(operation) };
       return yield* changeWaiting(state, queue, operation.ids, (message) => state.update(message, delay));
     }
   }

@@ -33,6 +33,7 @@ interface Head {
   readonly isVersion10?: true;
   readonly isVersion11?: true;
   readonly isVersion12?: true;
+  readonly isVersion13?: true;
   readonly solvedAt?: number;
   readonly lost?: number;
   readonly shapesAfter?: number;
@@ -114,6 +115,7 @@ export function headsOf(state: State): StoredRecord[] {
     ...(state.isVersion10 && { isVersion10: state.isVersion10 }),
     ...(state.isVersion11 && { isVersion11: state.isVersion11 }),
     ...(state.isVersion12 && { isVersion12: state.isVersion12 }),
+    ...(state.isVersion13 && { isVersion13: state.isVersion13 }),
     ...(state.isVersion7 && {
       isVersion7: state.isVersion7,
       history: { ...state.history.archive.head, clock: { ...state.history.clock } },
@@ -292,6 +294,7 @@ function takeHead(state: State, head: Head): void {
   state.isVersion10 = head.isVersion10 ?? false;
   state.isVersion11 = head.isVersion11 ?? false;
   state.isVersion12 = head.isVersion12 ?? false;
+  state.isVersion13 = head.isVersion13 ?? false;
   state.solvedAt = head.solvedAt ?? 0;
   state.quota = head.quota;
   state.steadyBytes = head.steadyBytes;

@@ -15,6 +15,16 @@ function timeOrder(timeOf: (message: Message) => number): Order {
   };
 }
 
+/** The delays of each key, from the last in its order to the first. An index on disk needs the id as its last field. */
+const lastDueFirst: Order = {
+  compare(a, b) {
+    if (a.queue !== b.queue) return a.queue < b.queue ? -1 : 1;
+    if (a.key !== b.key) return a.key < b.key ? -1 : 1;
+    return b.dueOrder - a.dueOrder || b.id - a.id;
+  },
+  fieldsOf: ({ queue, key, dueOrder, id }) => [queue, key, -dueOrder, -id, id],
+};
+
 /** What the timers know of downtime. Snapshots contain these field names. */
 export interface Shift {
   /** The sum of all skipped downtime. Shifted time is log time plus this offset. */
@@ -37,6 +47,8 @@ export class Timers {
   /** Delays in log time, which must be shortened one by one. */
   readonly fixed: Sorted<Message>;
   readonly #shifted: Sorted<Message>;
+  /** The delays that have a `dueOrder`. */
+  readonly #ordered: Sorted<Message>;
   shift: Shift = noShift;
 
   constructor(collections: Collections) {
@@ -49,6 +61,7 @@ export class Timers {
       "shifted",
       timeOrder(({ shiftedAt }) => shiftedAt),
     );
+    this.#ordered = collections.index("ordered", lastDueFirst);
   }
 
   get size(): number {
@@ -64,6 +77,7 @@ export class Timers {
     if (deadlineOf(message) !== 0) this.#deadlines.set(message, undefined);
     const delays = this.#delaysFor(message);
     delays?.set(message, undefined);
+    if (delays && message.dueOrder !== 0) this.#ordered.set(message, undefined);
     if (delays !== this.#shifted || message.dueWall === 0) return;
     const leadMs = message.dueWall - message.shiftedAt;
     if (leadMs < this.shift.leadMsMin) this.shift = { ...this.shift, leadMsMin: leadMs };
@@ -73,6 +87,7 @@ export class Timers {
     if (deadlineOf(message) !== 0) this.#deadlines.delete(message);
     const delays = this.#delaysFor(message);
     delays?.delete(message);
+    if (delays && message.dueOrder !== 0) this.#ordered.delete(message);
     if (delays === this.#shifted && delays.size === 0) this.shift = { ...this.shift, leadMsMin: never };
   }
 
@@ -98,6 +113,15 @@ export class Timers {
     if (shiftedAt === 0 || dueWall === 0) return availableAt;
     const { offsetMs, wallLeadMs } = this.shift;
     return Math.min(availableAt, Math.max(shiftedAt - offsetMs, dueWall - wallLeadMs));
+  }
+
+  /** The delayed message that must join its key just before this one. */
+  dueBefore(message: Message): Message | undefined {
+    for (const other of this.#ordered.keys(message)) {
+      if (other.queue !== message.queue || other.key !== message.key) break;
+      if (other.id !== message.id) return other;
+    }
+    return undefined;
   }
 
   /** The most by which a delay in shifted time ends later than by the wall clock. */

@@ -7,7 +7,7 @@ import type { QueuesLog } from "../options.ts";
 import { hasSessions } from "./puts/producer.ts";
 
 /** The version to which each start raises the group. Every member is presumed to have it. */
-export const queuesFloor = 12;
+export const queuesFloor = 13;
 
 export function floorOf(
   clock: Clock,
@@ -16,9 +16,9 @@ export function floorOf(
   timeoutMs: number,
 ): VersionFloor<Command> {
   const missing = (): Command[] => {
-    const { isVersion12, followsQuota } = machine.state;
+    const { isVersion13, followsQuota } = machine.state;
     const upgrades: Addition[] = [];
-    if (!isVersion12) upgrades.push({ type: "upgrade", version: queuesFloor });
+    if (!isVersion13) upgrades.push({ type: "upgrade", version: queuesFloor });
     // No later version includes this one.
     if (!followsQuota) upgrades.push({ type: "upgrade", version: 6 });
     return upgrades as unknown as Command[];

@@ -28,6 +28,7 @@ import type { Inbox } from "./delivery/inbox.ts";
 import { type Consumer, type Handler, Worker } from "./delivery/worker.ts";
 import type { Counts, Inspector, MessagesPage } from "./inspector.ts";
 import type { Producer } from "./puts/producer.ts";
+import { dueDate, dueOrderOf } from "./puts/put-commands.ts";
 import { shownDeath } from "./retries/lost-attempts.ts";
 import { missingWindows } from "./sessions/rate-windows.ts";
 
@@ -285,15 +286,17 @@ export class NamedQueue<Body> implements Queue<Body> {
   async reschedule(
     id: number,
     delayMs: number,
-    options: Wait & Pick<PutOptions, "keyOrder"> = {},
+    options: Wait & Pick<PutOptions, "keyOrder"> & { readonly [dueDate]?: Date } = {},
   ): Promise<boolean> {
-    const { keyOrder = "put", ...wait } = options;
+    const { keyOrder = "put", [dueDate]: date, ...wait } = options;
     checkId(id);
     checkDelay(delayMs);
     checkKeyOrder(keyOrder);
     checkWait("reschedule", wait);
     const { log, inbox } = this.#parts;
-    const about = { queue: this.name, delayMs: Math.max(0, delayMs), at: Math.round(inbox.clock.wall()) };
+    const at = Math.round(inbox.clock.wall());
+    const dueOrder = delayMs > 0 && dueOrderOf(at, date, delayMs);
+    const about = { queue: this.name, delayMs: Math.max(0, delayMs), ...(dueOrder && { dueOrder }), at };
     const command: Operation | Addition =
       keyOrder === "put"
         ? { type: "reschedule", version: 2, ids: [id], ...about }

@@ -308,3 +308,19 @@ test("a member that restarts while a queue has no limits for keys agrees with th
   t.deepEqual(control.waiting, ["b"]);
   t.deepEqual(await run(true), control);
 });
+
+test("the order of a key's delays survives a restart", async (t) => {
+  const scene = await diskScene(t);
+  scene.do({ type: "upgrade", version: 13 });
+  for (const [text, delayMs] of [
+    ["a", 105],
+    ["b", 103],
+    ["c", 101],
+  ]) {
+    const message = { body: Buffer.from(text), key: "k", isAside: true, delayMs, dueOrder: 100 };
+    scene.do({ type: "put", version: 10, queue: "q", messages: [message] });
+    await scene.restart();
+  }
+  scene.pass(105);
+  t.deepEqual(scene.waiting(), ["a", "b", "c"]);
+});

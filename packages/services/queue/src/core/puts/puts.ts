@@ -115,6 +115,7 @@ export function add(state: State, queue: Queue, put: Put, putAt = 0, fields?: Pa
     expiresAt: lifeMs === Number.POSITIVE_INFINITY ? 0 : state.time + lifeMs,
     ...state.until(delayMs ? state.time + delayMs : 0),
     dueWall: state.after(delayMs ?? 0).dueWall,
+    dueOrder: state.dueOrderOf(put),
     // A consumer may still send the ending of an earlier attempt.
     attempt: replaced?.attempt ?? 0,
     attemptsMax: put.attemptsMax ?? 0,

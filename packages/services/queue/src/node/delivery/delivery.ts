@@ -107,6 +107,7 @@ export type Delivered = Omit<
   | "shiftedAt"
   | "agesFrom"
   | "dueWall"
+  | "dueOrder"
   | "putAt"
   | "reason"
   | "shape"

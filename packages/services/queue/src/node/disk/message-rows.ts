@@ -27,8 +27,8 @@ export function writeMessage(file: SqliteFile, message: Message): number {
   if (furtherFields.some((field) => message[field] !== usual[field])) {
     bits |= 1 << lastBit;
     list.push(...furtherFields.map((field) => message[field]));
-    // Most rows do not need the last field.
-    if (message.declined === null) list.pop();
+    // Most rows do not need the last two fields.
+    if (message.dueOrder === 0) list.length -= message.declined === null ? 2 : 1;
   }
   const encoded = encodePooled(list);
   const record = Buffer.allocUnsafe(headBytes + encoded.length + message.body.length);

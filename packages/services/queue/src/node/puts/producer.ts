@@ -12,7 +12,7 @@ import { isTooLarge, QueueFullError, valuesOf } from "../../errors.ts";
 import { checkPut, type Flow, type PutOptions, type QueuesLog } from "../../options.ts";
 import type { ProducerView } from "../views.ts";
 import { batchBytesMax, PutBatcher, type SinglePut } from "./put-batcher.ts";
-import { afterWait, flowPutsOf, type PutCommand, putsOf } from "./put-commands.ts";
+import { afterWait, type CallTime, flowPutsOf, type PutCommand, putsOf } from "./put-commands.ts";
 import { needsOrder, PutOrder, type Ticket } from "./put-order.ts";
 import type { Lack } from "./wait-for-room.ts";
 
@@ -97,7 +97,7 @@ export class Producer {
   /** Resolves with the messages' numbers once a majority has them on disk. */
   put(queue: string, all: readonly unknown[], options: PutOptions): Promise<readonly number[]> {
     const at = this.#wall();
-    const messages = putsOf(all, options, this.#trusted(at));
+    const messages = putsOf(all, options, this.#timeOf(at));
     return this.#send(putCall(queue, messages, at, reserveShare() > 0), options);
   }
 
@@ -187,7 +187,7 @@ export class Producer {
   /** Puts one message into all queues that subscribe to its subject. */
   publish(subject: string, body: unknown, options: PutOptions): Promise<readonly number[]> {
     const at = this.#wall();
-    const message = { ...putsOf([body], options, this.#trusted(at))[0]!, subject };
+    const message = { ...putsOf([body], options, this.#timeOf(at))[0]!, subject };
     const command = { type: "publish", version: 10, message, at } as const;
     return this.#send(
       { name: subject, command, messages: [message], usesReserve: reserveShare() > 0 },
@@ -203,7 +203,7 @@ export class Producer {
   ): Promise<readonly number[]> {
     checkPut(options);
     const at = this.#wall();
-    const flows = flowPutsOf(all, this.#trusted(at)).map((flow) =>
+    const flows = flowPutsOf(all, this.#timeOf(at)).map((flow) =>
       flow.map((put) => ({ ...put, queue: nameHere(put.queue) })),
     );
     const messages = flows.flat();
@@ -220,8 +220,8 @@ export class Producer {
     return numbers;
   }
 
-  #trusted(wall: number): number | undefined {
-    return this.#view.hasWallClock ? wall : undefined;
+  #timeOf(wall: number): CallTime {
+    return { wall, isTrusted: this.#view.hasWallClock };
   }
 
   #wall(): number {

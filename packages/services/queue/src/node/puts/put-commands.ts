@@ -17,30 +17,49 @@ export const awaited: unique symbol = Symbol("awaited");
 /** The option that limits `keyOrder: "due"` to the put's own delay, so that a postponed message keeps its turn. */
 export const keepsTurn: unique symbol = Symbol.for("coterie.queue.keepsTurn");
 
+/** The option of `reschedule` with the date from which its delay was calculated. */
+export const dueDate: unique symbol = Symbol.for("coterie.queue.dueDate");
+
+/** The wall clock of a caller. Only a node's is trusted to turn a date into a delay. */
+export interface CallTime {
+  readonly wall: number;
+  readonly isTrusted: boolean;
+}
+
+/** Undefined if the message has neither a date nor a delay. */
+export function dueOrderOf(wall: number, at: Date | undefined, delayMs = 0): number | undefined {
+  if (at !== undefined) return Math.max(0, at.getTime());
+  return delayMs > 0 ? Math.max(0, wall + delayMs) : undefined;
+}
+
 /** A client leaves it to its gateway to turn a date into a delay. */
 export type DatedPut = Put & { readonly dueAt?: number };
 
-/** `wall` is the time of the put; undefined in a client. Throws `OptionError`, and an error if a body cannot be encoded. */
-export function putsOf(all: readonly unknown[], options: PutOptions, wall: number | undefined): DatedPut[] {
+/** Throws `OptionError`, and an error if a body cannot be encoded. */
+export function putsOf(all: readonly unknown[], options: PutOptions, time: CallTime): DatedPut[] {
   checkPut(options);
   const { key, priority, at, ttlMs, id, keyOrder, attemptsMax } = options;
-  const dueAt = wall === undefined ? at?.getTime() : undefined;
-  const dueInMs = at === undefined || wall === undefined ? options.delayMs : at.getTime() - wall;
+  const { wall, isTrusted } = time;
+  const dueAt = isTrusted ? undefined : at?.getTime();
+  const dueInMs = at === undefined || !isTrusted ? options.delayMs : at.getTime() - wall;
   const delayMs = dueInMs && Math.max(0, dueInMs);
   const mayYield = (keyOrder ?? "put") !== "put" && key !== undefined;
-  const isAside = mayYield && (delayMs || dueAt || !(keepsTurn in options)) ? true : undefined;
+  const isAside = mayYield && (delayMs || at || !(keepsTurn in options)) ? true : undefined;
+  const delayMsMax = Number.isFinite(options.delayMsMax) ? options.delayMsMax : undefined;
   const about = {
     key,
     priority,
     delayMs,
     dueAt,
+    // With `delayMsMax`, only the group knows when the message is due.
+    dueOrder: isAside && delayMsMax === undefined ? dueOrderOf(wall, at, delayMs) : undefined,
     ttlMs,
     id,
     isAside,
     keepsTurn: keepsTurn in options ? isAside : undefined,
     attemptsMax,
     replace: options.replace || undefined,
-    delayMsMax: Number.isFinite(options.delayMsMax) ? options.delayMsMax : undefined,
+    delayMsMax,
     keyPriority: (keyOrder === "priority" && key !== undefined && priority) || undefined,
     tags: options.tags?.length ? [...new Set(options.tags)] : undefined,
     keep: options.keep || undefined,
@@ -58,7 +77,7 @@ export function putsOf(all: readonly unknown[], options: PutOptions, wall: numbe
 }
 
 /** Lists the messages of each flow, each parent before its children. Throws like `putsOf`. */
-export function flowPutsOf(flows: readonly Flow[], wall: number | undefined): FlowPut[][] {
+export function flowPutsOf(flows: readonly Flow[], time: CallTime): FlowPut[][] {
   let count = 0;
   return flows.map((root) => {
     const puts: FlowPut[] = [];
@@ -80,7 +99,7 @@ export function flowPutsOf(flows: readonly Flow[], wall: number | undefined): Fl
           "A message with children cannot replace another. Cancel the earlier flow instead.",
         );
       for (const child of children.toReversed()) todo.push([child, puts.length]);
-      puts.push({ ...putsOf([body], options, wall)[0]!, queue, ...(parent !== undefined && { parent }) });
+      puts.push({ ...putsOf([body], options, time)[0]!, queue, ...(parent !== undefined && { parent }) });
     }
     const owner = ownerOption(root);
     if (owner)

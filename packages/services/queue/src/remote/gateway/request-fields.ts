@@ -55,6 +55,7 @@ const record =
     fieldsOf(name, value, fields);
 const wholeNumber: Check = is("a whole number", Number.isSafeInteger);
 const duration = between(0, Number.MAX_VALUE);
+const dueOrder = optional(duration);
 const anyText = text(never);
 const queue = checked(checkName);
 const tags = checked(checkTags);
@@ -73,6 +74,7 @@ const put = {
   key: optional(queue),
   delayMs: optional(duration),
   dueAt: optional(wholeNumber),
+  dueOrder,
   ttlMs: optional(between(Number.MIN_VALUE, never)),
   id: optional(queue),
   isAside: optional(oneOf(true)),
@@ -157,8 +159,8 @@ export const commandFields: Readonly<Record<string, Fields>> = {
   pause: { queue, isPaused: flag },
   "delete-messages": { queue, ids },
   "move-messages": { queue, ids, to: queue },
-  reschedule: { queue, ids, delayMs: duration },
-  "set-aside": { queue, id: whole, delayMs: duration },
+  reschedule: { queue, ids, delayMs: duration, dueOrder },
+  "set-aside": { queue, id: whole, delayMs: duration, dueOrder },
   "cancel-message": { queue, id: whole },
   "cancel-id": { queue, customId: queue, held: flag },
   open: { leaseMs: between(leaseMsMin, leaseMsMax) },
