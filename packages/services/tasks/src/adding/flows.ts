@@ -22,6 +22,7 @@ export interface AddedTask {
 export interface ChildResult {
   readonly id: number;
   readonly status: "completed" | "failed" | "cancelled" | "expired";
+  /** Reading it throws `NonRetryableError` if it could not be kept, unless the parent has `onChildFailure: "continue"`. */
   readonly output: unknown;
   /** The child's last error, `deleted`, `cancelled` or `expired`. If the child has completed: why its output could not be sent. */
   readonly error: string | undefined;

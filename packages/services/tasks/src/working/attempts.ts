@@ -12,6 +12,7 @@ import { awaitsProgress, type TaskMessage } from "../stored-tasks.ts";
 import { startProcess } from "../task-spans.ts";
 import { AttemptCall } from "./attempt-call.ts";
 import { AttemptReports } from "./attempt-reports.ts";
+import { refuseLostOutput } from "./lost-outputs.ts";
 
 /** A job, as the library passes it to a handler. A release may add members. */
 export interface TaskContext<Input = unknown> {
@@ -226,7 +227,7 @@ export class Attempts {
       attempt,
       failures: message.failures,
       addedAt: message.putAt,
-      children,
+      children: onChildFailure === "continue" ? children : children.map(refuseLostOutput),
       progress(latest) {
         if (isOver) return;
         store().progress(latest);

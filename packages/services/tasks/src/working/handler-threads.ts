@@ -10,6 +10,7 @@ import {
 } from "@coterie/node-kit";
 import { activeTracer, NonRetryableError } from "@coterie/service-blocks/internal";
 import type { TaskContext } from "./attempts.ts";
+import { childForThread } from "./lost-outputs.ts";
 import { packForThread, packingSource, unpackFromThread } from "./thread-values.ts";
 
 /** A thread that computes may report progress faster than this process can receive it. */
@@ -47,6 +48,12 @@ const program = `(load) => {
     catch (error) { process.emitWarning(error); }
     once();
   };
+  const childOf = ({ refusal, ...child }) => !refusal ? child : {
+    ...child,
+    get output() {
+      throw Object.assign(new Error(refusal), { name: "NonRetryableError", [Symbol.for("coterie.objects.NonRetryableError")]: true });
+    },
+  };
   const writes = [];
   let stopping;
   const run = async (handler, task) => {
@@ -62,6 +69,7 @@ const program = `(load) => {
     try {
       const output = await handler({
         ...task,
+        children: task.children.map(childOf),
         get signal() {
           if (!isOver) Atomics.store(hasReadSignal, 0, 1);
           return signal;
@@ -179,7 +187,8 @@ class HandlerThread {
   run(task: TaskContext): Promise<unknown> {
     const { signal: _, progress: _progress, write: _write, postpone: _postpone, ...data } = task;
     Atomics.store(this.#hasReadSignal, 0, 0);
-    this.#worker.postMessage({ task: packForThread(data), trace: activeTracer()?.activeContext });
+    const packed = packForThread({ ...data, children: data.children.map(childForThread) });
+    this.#worker.postMessage({ task: packed, trace: activeTracer()?.activeContext });
     this.#task = task;
     this.#call = Promise.withResolvers();
     return this.#call.promise;

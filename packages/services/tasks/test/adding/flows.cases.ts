@@ -71,6 +71,19 @@ test("a parent that continues learns which children were cancelled, and which ou
   t.regex(seen[1].error, /bytes/);
 });
 
+test("a parent fails if it reads an output that was not kept, and otherwise completes", async (t) => {
+  const { ask } = await start();
+  await ask(async ({ tasks }) => {
+    await tasks.work("large", () => "x".repeat(300_000));
+    await tasks.work("reads", ({ children }) => children[0].output?.length ?? 0);
+    await tasks.work("counts", ({ children }) => children.length);
+  });
+  const run = (name, more) =>
+    ask(({ tasks }) => tasks.runFlow({ name, children: [{ name: "large" }], ...more }));
+  await t.throwsAsync(run("reads"), { code: "TASK_FAILED", message: /after 1 attempt.*was not kept/ });
+  t.deepEqual([await run("counts"), await run("reads", { onChildFailure: "continue" })], [1, 0]);
+});
+
 test("addAll adds all tasks or none, each with its own options", async (t) => {
   const { ask } = await start();
   const addAll = (list, options) => ask(({ tasks }) => tasks.addAll(list, options));
