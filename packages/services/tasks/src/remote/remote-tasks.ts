@@ -35,14 +35,16 @@ export function remoteTasks(
 
 function remoteSchedules(link: Link): ScheduleStore {
   return {
-    declare(identities) {
+    declare(versions, onReturn) {
       const end = new AbortController();
-      // The gateway never answers. The link sends the call again to each gateway that it connects to.
+      const entries = Array.from(versions, (entry) => entry.join(" "));
+      // The gateway answers only if a schedule must return. The link sends the call again to each gateway that it connects to.
       void keepPolling(link, {
         signal: end.signal,
         retryMs,
         pauseMs: retryMs,
-        poll: (options) => link.call("tasks.declare", identities, options),
+        poll: (options) => link.call<readonly string[]>("tasks.declare", entries, options),
+        take: (identities) => onReturn(identities),
       });
       return () => end.abort();
     },

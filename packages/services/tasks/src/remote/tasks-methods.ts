@@ -62,6 +62,12 @@ const changeFields = {
   declarations: listOf(declaration, changesMax),
 };
 
+/** A client sends each identity with a space and its version. */
+function versionIn(entry: string): [identity: string, version: string] {
+  const [identity = "", version = ""] = entry.split(" ");
+  return [identity, version];
+}
+
 /** The queues of Coterie itself need a scope for all names. */
 const scopeOf = (queue: string): string => (/^(coterie|replies)\./.test(queue) ? "" : queue);
 
@@ -83,19 +89,20 @@ export function tasksMethods(queues: Queues, scheduler: Scheduler): Methods {
     declare: {
       isPoll: true,
       run(argument, { caller, signal }) {
-        const identities = listOf(text(32), declaredMax)("identities", argument as never);
+        const identities = listOf(text(64), declaredMax)("identities", argument as never);
         const client = clientOf(caller);
         if (client.declared + identities.length > declaredPerClientMax)
           throw new BusyError(`A client may declare at most ${declaredPerClientMax} schedules.`);
         caller.charge(Math.floor(identities.length / identitiesPerCall));
         client.declared += identities.length;
-        const cancel = client.store.declare(identities);
-        return new Promise<void>((resolve) => {
-          signal.addEventListener("abort", () => {
-            client.declared -= identities.length;
-            cancel();
-            resolve();
-          });
+        const { promise, resolve } = Promise.withResolvers<readonly string[]>();
+        const cancel = client.store.declare(new Map(identities.map(versionIn)), resolve);
+        const onAbort = (): void => resolve([]);
+        signal.addEventListener("abort", onAbort);
+        return promise.finally(() => {
+          signal.removeEventListener("abort", onAbort);
+          client.declared -= identities.length;
+          cancel();
         });
       },
     },

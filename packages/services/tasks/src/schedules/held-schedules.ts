@@ -8,6 +8,7 @@ import { overlapMsMax } from "./edits.ts";
 import { MultiMap } from "./multi-map.ts";
 import type { Question, Stored } from "./records/record-kinds.ts";
 import type { Changer, StoredSchedules } from "./records/stored-schedules.ts";
+import { askSuccessorMs as askMs, needsProcess, reconnectMs } from "./successors.ts";
 
 /** One call of `every`. */
 export interface Held {
@@ -20,9 +21,7 @@ export interface Held {
   since: number;
 }
 
-/** How often a replaced version asks whether its successor's code still runs, and how long it waits for the answer. */
-const askMs = 15_000;
-/** The same, for a version that has its successor's times, and so keeps firing. */
+/** How often a version asks about a held successor with the same times. It keeps firing in the meantime. */
 const askRarelyMs = 600_000;
 const batchBytes = 256_000;
 const comesBack =
@@ -92,7 +91,8 @@ export class HeldSchedules {
             by.isNeeded(identity) || [...this.#unsent.drop].some((held) => held.identity === identity);
           try {
             const changer = { ...by, times, isNeeded };
-            for (const old of await this.#stored.change(action, [...times.keys()], changer, timeOf()))
+            const { replaced } = await this.#stored.change(action, [...times.keys()], changer, timeOf());
+            for (const old of replaced)
               by.warn(`A new schedule replaces the ${old}. If both are meant to stay, give each an id.`);
           } catch (error) {
             if (isPassing(error)) return;
@@ -119,22 +119,23 @@ export class HeldSchedules {
       const ended = own && stored.retirementOf(own);
       const rival = ended ? stored.current(ended.body.successor ?? identity) : own;
       const firing = own && !ended ? this.of(own) : undefined;
+      const isRivalHeld = rival?.body.kind === "held";
       const asked = rival && stored.questionOf(rival);
       if (firing && firing.version === own!.body.version) this.#doubted.delete(identity);
       else if (rival === undefined || (ended && now - ended.readAt > overlapMsMax)) {
         held.since = rival || ended?.body.successor ? wall : Math.max(held.since, ended?.body.at ?? wall);
         if (!this.#unsent.resume.has(held)) warn(() => `The ${titleOf(held.declaration)} ${comesBack}`);
         this.#unsent.resume.add(held);
-      } else if (rival.body.kind !== "held") continue;
+      } else if (!(isRivalHeld || (rival === own && needsProcess(rival)))) continue;
       else if (asked?.body.kind === "question") {
-        if (now - asked.readAt < askMs) continue;
+        if (now - asked.readAt < askMs + (isRivalHeld ? 0 : reconnectMs)) continue;
         // The successor has stopped shortly before the question, and may not have recorded its last run.
         const { declaration } = rival.body;
         const from = asked.body.at - askMs;
         held.since =
           new CronTimes(declaration.pattern, zoneOf(declaration)).between(from, asked.body.at, 1)[0] ?? from;
         this.#unsent.hold.add(held);
-      } else if (now - (asked ?? rival).readAt > (firing ? askRarelyMs : askMs))
+      } else if (now - (asked ?? rival).readAt > (firing && isRivalHeld ? askRarelyMs : askMs))
         questions.push({ kind: "question", identity: rival.body.identity, record: rival.id, at: wall });
     }
     return questions;

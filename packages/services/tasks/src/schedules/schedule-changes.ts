@@ -1,9 +1,9 @@
-import { type Cancel, type Clock, StoppedError, TimeoutError } from "@coterie/host";
+import { type Cancel, type Clock, OptionError, StoppedError, TimeoutError } from "@coterie/host";
 import { sleepUntil } from "@coterie/node-kit";
 import { reasonOf } from "@coterie/queue";
 import { Batcher } from "@coterie/service-blocks/internal";
 import { isPassing } from "../transient-errors.ts";
-import { type Declaration, titleOf } from "./declaration.ts";
+import { type Declaration, identityOf, titleOf } from "./declaration.ts";
 import { type Action, changesMax, declaredMax, type ScheduleStore } from "./schedule-store.ts";
 
 /** Changes that are sent together. They have one name, so that a name that the token does not allow fails alone. */
@@ -12,11 +12,13 @@ interface Batch {
   readonly declarations: Declaration[];
   bytes: number;
   readonly done: PromiseWithResolvers<void>;
+  /** Why the cluster has refused single declarations, by their identities. */
+  refused?: ReadonlyMap<string, string>;
 }
 
 /** Some of the identities that this process declares. A change sends only its own group again. */
 interface Group {
-  readonly identities: Set<string>;
+  readonly versions: Map<string, string>;
   cancel?: Cancel | undefined;
 }
 
@@ -30,6 +32,7 @@ export class ScheduleChanges {
   readonly #clock: Clock;
   readonly #store: ScheduleStore;
   readonly #warn: (text: string) => void;
+  readonly #onReturn: (identity: string) => void;
   readonly #batcher: Batcher<Batch> = new Batcher({
     send: ([batch]) => this.#send(batch!),
     take: (waiting) => [waiting.shift()!],
@@ -45,7 +48,14 @@ export class ScheduleChanges {
   readonly #stopping: AbortController = new AbortController();
   #endPatience: Cancel | undefined;
 
-  constructor(clock: Clock, store: ScheduleStore, warn: (text: string) => void) {
+  /** `onReturn` must store a schedule again. */
+  constructor(
+    clock: Clock,
+    store: ScheduleStore,
+    warn: (text: string) => void,
+    onReturn: (identity: string) => void,
+  ) {
+    this.#onReturn = onReturn;
     this.#clock = clock;
     this.#store = store;
     this.#warn = warn;
@@ -68,7 +78,9 @@ export class ScheduleChanges {
     }
     batch.declarations.push(declaration);
     batch.bytes += bytes;
-    return batch.done.promise;
+    return action === "store" && declaration.id === undefined
+      ? unlessRefused(batch, declaration)
+      : batch.done.promise;
   }
 
   #close(batch: Batch): void {
@@ -76,29 +88,38 @@ export class ScheduleChanges {
     if (this.#open.get(name) === batch) this.#open.delete(name);
   }
 
-  /** The node learns of it before the next change. */
-  setDeclared(identity: string, isDeclared: boolean): void {
-    if (isDeclared === this.#groupOf.has(identity)) return;
-    const [withRoom = { identities: new Set<string>() }] = this.#groupsWithRoom;
+  /** The node learns of it before the next change. `version` is as in `Versions`; undefined: no longer declared. */
+  setDeclared(identity: string, version: string | undefined): void {
+    if (version === this.#groupOf.get(identity)?.versions.get(identity)) return;
+    const [withRoom = { versions: new Map<string, string>() }] = this.#groupsWithRoom;
     const group = this.#groupOf.get(identity) ?? withRoom;
-    if (isDeclared) {
-      group.identities.add(identity);
+    if (version !== undefined) {
+      group.versions.set(identity, version);
       this.#groupOf.set(identity, group);
     } else {
-      group.identities.delete(identity);
+      group.versions.delete(identity);
       this.#groupOf.delete(identity);
     }
     this.#groups.add(group);
-    if (group.identities.size < declaredMax) this.#groupsWithRoom.add(group);
+    if (group.versions.size < declaredMax) this.#groupsWithRoom.add(group);
     else this.#groupsWithRoom.delete(group);
+    this.#sendSoon(group);
+  }
+
+  #sendSoon(group: Group): void {
     if (this.#changedGroups.size === 0) queueMicrotask(() => this.#sendGroups());
     this.#changedGroups.add(group);
   }
 
   #sendGroups(): void {
     for (const group of this.#stopping.signal.aborted ? [] : this.#changedGroups) {
-      const { identities, cancel } = group;
-      group.cancel = identities.size > 0 ? this.#store.declare([...identities]) : undefined;
+      const { versions, cancel } = group;
+      const onReturn = (identities: readonly string[]): void => {
+        if (this.#stopping.signal.aborted) return;
+        this.#sendSoon(group);
+        for (const identity of identities) this.#onReturn(identity);
+      };
+      group.cancel = versions.size > 0 ? this.#store.declare(new Map(versions), onReturn) : undefined;
       cancel?.();
     }
     this.#changedGroups.clear();
@@ -112,11 +133,18 @@ export class ScheduleChanges {
     while (!signal.aborted)
       try {
         this.#sendGroups();
-        const replaced = await this.#store.change(action, declarations, { signal });
+        const { replaced, refused } = await this.#store.change(action, declarations, { signal });
         if (replaced.length > 0)
           this.#warn(
             `The ${titleOf(declaration)} replaces the stored ${replaced.join(" and the ")}. If both are meant to stay, give each an id.`,
           );
+        if (refused.length > 0) {
+          batch.refused = new Map(refused);
+          const [identity, reason] = refused[0]!;
+          const first = declarations.find((one) => identityOf(one) === identity)!;
+          const more = refused.length > 1 ? `, like ${refused.length - 1} more` : "";
+          this.#warn(`The ${titleOf(first)} was not stored${more}. ${reason}`);
+        }
         this.#unreported.delete(batch);
         batch.done.resolve();
         break;
@@ -181,4 +209,13 @@ export class ScheduleChanges {
     for (const { cancel } of this.#groups) cancel?.();
     for (const known of [this.#groups, this.#groupsWithRoom, this.#groupOf]) known.clear();
   }
+}
+
+function unlessRefused(batch: Batch, declaration: Declaration): Promise<void> {
+  const stored = batch.done.promise.then(() => {
+    const reason = batch.refused?.get(identityOf(declaration));
+    if (reason) throw new OptionError(`The ${titleOf(declaration)} was not stored. ${reason}`);
+  });
+  stored.catch(() => {});
+  return stored;
 }

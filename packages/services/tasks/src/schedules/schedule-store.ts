@@ -26,6 +26,17 @@ export interface ListedPage {
   readonly next: string | undefined;
 }
 
+/** The result of a change. */
+export interface Changed {
+  /** Descriptions of the first schedules without an `id` that were replaced. */
+  readonly replaced: readonly string[];
+  /** The identities that were not stored, each with the reason. */
+  readonly refused: readonly (readonly [identity: string, reason: string])[];
+}
+
+/** The identities that a process declares. Each has its version, or an empty text if the process does not store it. */
+export type Versions = ReadonlyMap<string, string>;
+
 /** The most identities in one call of `declare`. */
 export const declaredMax = 500;
 /** The most declarations in one call of `change`. */
@@ -33,10 +44,13 @@ export const changesMax = 100;
 
 /** How one process reaches the stored schedules: through the scheduler of its own node, or through a gateway. */
 export interface ScheduleStore {
-  /** Tells the node that this process declares these schedules, until the returned function is called. */
-  declare(identities: readonly string[]): Cancel;
-  /** Returns descriptions of the first schedules without an `id` that were replaced. Safe to repeat. */
-  change(action: Action, declarations: readonly Declaration[], wait: Wait): Promise<readonly string[]>;
+  /**
+   * Tells the node that this process declares these schedules, until the returned function is called. `onReturn` gets those whose
+   * successors have stopped. The process must then call `declare` again, and store them.
+   */
+  declare(versions: Versions, onReturn: (identities: readonly string[]) => void): Cancel;
+  /** Safe to repeat. */
+  change(action: Action, declarations: readonly Declaration[], wait: Wait): Promise<Changed>;
   /** Lists by name and id. See `ListQuery`. */
   list(name: string | undefined, after: string, wait: Wait, all?: boolean): Promise<ListedPage>;
   remove(name: string, id: string, wait: Wait): Promise<boolean>;

@@ -1,3 +1,5 @@
+/// <reference lib="es2026.collection" />
+/// <reference lib="esnext.iterator" />
 import { type Cancel, type Host, StoppedError, type Wait, withoutContext } from "@coterie/host";
 import { Deadline } from "@coterie/node-kit";
 import { type Queues, reasonOf } from "@coterie/queue";
@@ -9,12 +11,13 @@ import { limitWarnings, runsPerTurn, ScheduledRuns, type ScheduleParts } from ".
 import { Timetable } from "./firing/timetable.ts";
 import { type Held, HeldSchedules } from "./held-schedules.ts";
 import { MultiMap } from "./multi-map.ts";
-import { type Checkpoint, firstOf, type Stored } from "./records/record-kinds.ts";
+import { type Checkpoint, firstOf, type Question, type Stored } from "./records/record-kinds.ts";
 import { ScheduleRecords } from "./records/records.ts";
 import { cursorOf } from "./records/schedule-index.ts";
 import { type Search, StoredSchedules } from "./records/stored-schedules.ts";
 import { askMs, type ScheduleProblem, ScheduleStates } from "./schedule-states.ts";
-import type { ListedPage, ListedSchedule, ListQuery, ScheduleStore } from "./schedule-store.ts";
+import type { ListedPage, ListedSchedule, ListQuery, ScheduleStore, Versions } from "./schedule-store.ts";
+import { askSuccessorMs, hasStopped, needsProcess, reconnectMs, successorsOf } from "./successors.ts";
 
 /** A process that uses the stored schedules. */
 export interface Declarer {
@@ -27,7 +30,8 @@ export const ownProcess = ({ id }: Host): Declarer => ({ id, mayRead: () => true
 
 interface Declared {
   readonly by: Declarer;
-  readonly identities: readonly string[];
+  readonly versions: Versions;
+  readonly onReturn: (identities: readonly string[]) => void;
   /** Once the declaration has ended: how many changes of its process had begun by then. */
   endedAfter?: number;
 }
@@ -40,8 +44,6 @@ const tidyMs = 5_000;
 const cleanMs = 60_000;
 /** How long the leader may take to write its first checkpoint. */
 const patienceMs = 5_000;
-/** A client may need this long to move to another node. */
-const reconnectMs = 10_000;
 const timeoutMs = 10_000;
 const page = { countMax: 500, bytesMax: 1_048_576 };
 const inputs = values<unknown>();
@@ -62,6 +64,8 @@ export class Scheduler implements Disposable {
   readonly #firing: Map<string, { readonly stored: Stored; readonly runs: ScheduledRuns }> = new Map();
   /** What this node's process and its clients declare, by identity. */
   readonly #declared: MultiMap<Declared> = new MultiMap();
+  /** The declared identities whose stored version may have been replaced. */
+  readonly #doubted: Set<string> = new Set();
   readonly #endings: Turns;
   /** The identities that may have to start or stop. */
   readonly #changed: Set<string> = new Set();
@@ -156,6 +160,7 @@ export class Scheduler implements Disposable {
   /** Stops a schedule at once, so that it adds no run after it was changed or removed. */
   #onChange(identity: string): void {
     this.#held.doubt(identity);
+    if (this.#declared.has(identity)) this.#doubted.add(identity);
     const [firing, toFire] = [this.#firing.get(identity), this.#toFire(identity)];
     if (firing && firing.stored !== toFire) firing.runs.stop();
     if (firing || toFire) this.#changed.add(identity);
@@ -170,10 +175,49 @@ export class Scheduler implements Disposable {
     return isServed || this.#held.of(stored) ? stored : undefined;
   }
 
-  #isDeclared({ body }: Stored, except?: Declarer): boolean {
-    for (const { by, endedAfter } of this.#declared.get(body.identity))
-      if (endedAfter === undefined && by.id !== except?.id && by.mayAdd(body.declaration.name)) return true;
-    return false;
+  /** The running declarations of any version of a schedule. */
+  *#declarationsOf({ body }: Stored): Generator<Declared> {
+    for (const declared of this.#declared.get(body.identity))
+      if (declared.endedAfter === undefined && declared.by.mayAdd(body.declaration.name)) yield declared;
+  }
+
+  #isDeclared(stored: Stored): boolean {
+    return !this.#declarationsOf(stored).next().done;
+  }
+
+  /** A process that stores another version does not count, because that version returns. */
+  #isNeededBesides(own: Declarer, stored: Stored): boolean {
+    const { identity, version } = stored.body;
+    return this.#declarationsOf(stored).some(
+      ({ by, versions }) => by.id !== own.id && (versions.get(identity) || version) === version,
+    );
+  }
+
+  /** Tells each process whose version has no running successor to store it again. Returns the questions that find this out. */
+  async #reviewStored(): Promise<Question[]> {
+    const { clock } = this.#host;
+    const questions = new Map<string, Question>();
+    const returning = new Map<Declared, string[]>();
+    // Many answers take longer to write.
+    const askMs = askSuccessorMs * Math.ceil(this.#doubted.size / 1_000);
+    for (const identity of this.#doubted) {
+      await this.#starts.take();
+      let isSettled = true;
+      const stored = this.#stored.all.get(identity);
+      const time = { now: clock.now(), wall: Math.floor(clock.wall()), askMs };
+      for (const declared of stored ? this.#declarationsOf(stored) : []) {
+        const version = declared.versions.get(identity);
+        const successors = version ? successorsOf(this.#stored, identity, version) : undefined;
+        isSettled &&= successors === undefined && !(version && this.#stored.isRetired(stored!));
+        if (!successors?.every(needsProcess)) continue;
+        const findings = successors.map((one) => hasStopped(this.#stored, one, time));
+        for (const one of findings) if (typeof one === "object") questions.set(one.identity, one);
+        if (findings.every((one) => one === true)) returning.getOrInsert(declared, []).push(identity);
+      }
+      if (isSettled) this.#doubted.delete(identity);
+    }
+    for (const [{ onReturn }, identities] of returning) onReturn(identities);
+    return [...questions.values()];
   }
 
   #lookIn(ms: number): void {
@@ -273,13 +317,17 @@ export class Scheduler implements Disposable {
     this.#isTidying = true;
     this.#tidiedAt = clock.now();
     const time = this.#timeOf();
-    const isDeclared = (stored: Stored): boolean =>
-      this.#held.of(stored)?.version === stored.body.version ||
-      (stored.body.kind === "schedule" && this.#isDeclared(stored));
+    const isDeclared = (stored: Stored): boolean => {
+      const { kind, identity, version } = stored.body;
+      const isSame = ({ versions }: Declared): boolean => versions.get(identity) === version;
+      if (this.#held.of(stored)?.version === version) return true;
+      return kind === "schedule" && this.#declarationsOf(stored).some(isSame);
+    };
     try {
       const calls = await this.#states.rollCall(isDeclared, this.#isInCharge);
+      const aboutStored = await this.#reviewStored();
       const progress = this.#states.unsaved();
-      const questions = this.#held.review(this.#parts.warn);
+      const questions = [...aboutStored, ...this.#held.review(this.#parts.warn)];
       void this.#send();
       await this.#stored.put(
         [...questions, ...calls, ...progress, ...this.#checkpoint(progress.length > 0)],
@@ -316,10 +364,14 @@ export class Scheduler implements Disposable {
     const warn = (text: string): void => this.#parts.warn(() => text);
     let changeCount = 0;
     return {
-      declare: (identities) => {
-        const declared: Declared = { by, identities };
-        for (const identity of identities) this.#declared.add(identity, declared);
-        for (const identity of identities) this.#onDeclared(identity);
+      declare: (versions, onReturn) => {
+        const declared: Declared = { by, versions, onReturn };
+        for (const identity of versions.keys()) this.#declared.add(identity, declared);
+        for (const [identity, version] of versions) {
+          if ((this.#stored.all.get(identity)?.body.version ?? version) !== version)
+            this.#doubted.add(identity);
+          this.#onDeclared(identity);
+        }
         return () => {
           if (declared.endedAfter !== undefined) return;
           declared.endedAfter = changeCount;
@@ -331,7 +383,7 @@ export class Scheduler implements Disposable {
         const number = ++changeCount;
         const isNeeded = (identity: string): boolean =>
           action === "release"
-            ? this.#isDeclared(this.#stored.all.get(identity)!, by)
+            ? this.#isNeededBesides(by, this.#stored.all.get(identity)!)
             : this.#declares(by, identity, number);
         const changer = { isNeeded, searches, warn };
         const change = this.#stored.change(action, declarations, changer, this.#timeOf(wait));
@@ -360,7 +412,7 @@ export class Scheduler implements Disposable {
 
   async #forget(declared: Declared, searches: ReadonlyMap<string, Search>): Promise<void> {
     if (!this.#isClosed) await this.#endings.take();
-    for (const identity of this.#isClosed ? [] : declared.identities) {
+    for (const identity of this.#isClosed ? [] : declared.versions.keys()) {
       this.#declared.delete(identity, declared);
       this.#onDeclared(identity);
       const declaration = this.#stored.all.get(identity)?.body.declaration;
@@ -395,6 +447,6 @@ export class Scheduler implements Disposable {
     this.#cancelAsk?.();
     this.#nextLook?.cancel();
     for (const { runs } of this.#firing.values()) runs.stop();
-    for (const known of [this.#firing, this.#declared, this.#parts.due]) known.clear();
+    for (const known of [this.#firing, this.#declared, this.#doubted, this.#parts.due]) known.clear();
   }
 }

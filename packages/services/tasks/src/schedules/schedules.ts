@@ -1,3 +1,4 @@
+/// <reference lib="esnext.iterator" />
 import { type Cancel, type Host, OptionError, type Wait } from "@coterie/host";
 import { Deadline, endsWithin } from "@coterie/node-kit";
 import type { Queues } from "@coterie/queue";
@@ -101,7 +102,24 @@ export class Schedules {
       warn,
     };
     this.#storing = storing;
-    this.#changes = storing && new ScheduleChanges(host.clock, storing.store, warn);
+    this.#changes =
+      storing &&
+      new ScheduleChanges(host.clock, storing.store, warn, (identity) => this.#storeAgain(identity));
+  }
+
+  /** The stored declarations of one identity have the same version. */
+  #storedOf(identity: string): Declared | undefined {
+    return Iterator.from(this.#byIdentity.get(identity)).find(({ isStored }) => isStored);
+  }
+
+  #storeAgain(identity: string): void {
+    const own = this.#storedOf(identity);
+    if (own && this.#all.has(own)) void this.#changes!.add("store", own.declaration, own.bytes);
+  }
+
+  #announce(identity: string): void {
+    const version = this.#byIdentity.has(identity) ? (this.#storedOf(identity)?.version ?? "") : undefined;
+    this.#changes?.setDeclared(identity, version);
   }
 
   get #store(): ScheduleStore {
@@ -143,7 +161,6 @@ export class Schedules {
     const [earlier] = this.#byIdentity.get(identity);
     this.#all.add(declared);
     this.#byIdentity.add(identity, declared);
-    this.#changes?.setDeclared(identity, true);
     if (!isStored) {
       if (this.#heldCount++ === 0) this.#endKeepAlive = this.#storing?.store.keepAlive?.();
       this.#scheduler ??=
@@ -153,6 +170,7 @@ export class Schedules {
     // Only the latest version counts, so an earlier one must not return when that ends.
     for (const other of earlier && earlier.version !== version ? [...this.#byIdentity.get(identity)] : [])
       if (other !== declared && (chosen.id !== undefined || (isStored && other.isStored))) this.#leave(other);
+    this.#announce(identity);
     const stored = isStored && this.#changes!.add("store", declaration, bytes);
     // An object from a literal with a spread would take more memory.
     const dispose = (): void => this.#release(declared);
@@ -163,7 +181,7 @@ export class Schedules {
     const { identity, isStored } = declared;
     if (!this.#all.delete(declared)) return;
     this.#byIdentity.delete(identity, declared);
-    this.#changes?.setDeclared(identity, this.#byIdentity.has(identity));
+    this.#announce(identity);
     if (isStored) return;
     Scheduler.release(this.#scheduler!, declared, true);
     if (--this.#heldCount === 0) this.#endKeepAlive?.();

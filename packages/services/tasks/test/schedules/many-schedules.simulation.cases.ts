@@ -62,11 +62,11 @@ test.serial(
     const first = await every("n2", "first");
     for (const input of range(20)) await every("n2", input);
     t.is(compared, 20);
-    // Disposing of it does not retire it, because another process declares it. The next new schedule does.
+    // Disposing of it does not retire it, because another process declares it. So the next new schedule could be its edit.
     await every("n3", "first");
     await ask("n2", () => first[Symbol.dispose]());
     t.true((await inputs()).includes("first"));
-    await every("n2", 20);
-    t.deepEqual((await inputs()).sort(), range(21).sort());
+    await t.throwsAsync(every("n2", 20), { name: "OptionError" });
+    t.deepEqual((await inputs()).sort(), [...range(20), "first"].sort());
   },
 );

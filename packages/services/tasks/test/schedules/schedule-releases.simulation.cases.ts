@@ -132,7 +132,7 @@ for (const id of [undefined, "x"]) {
 for (const stored of [true, false]) {
   for (const [second, input, seconds] of [
     ["n3", "a", [4, 6, 8, 12]],
-    ["n3", "b", [4, 6, 8, 12, 12]],
+    ["n3", "b", stored ? [4, 8, 12] : [4, 6, 8, 12, 12]],
     ["n2", "a", [4, 6, 8, 12, 12]],
   ])
     test(`schedules of n2 and ${second} with the inputs a and ${input} run at ${seconds}, with stored: ${stored}`, async (t) => {

@@ -117,7 +117,7 @@ test("the latest declaration with an id replaces the earlier one at once, and an
 });
 
 test("a replaced schedule outlasts days while a process declares it, and is deleted a day later [slow]", async (t) => {
-  const { world, every, stored, exit, messages } = await start();
+  const { world, ask, every, exit, messages } = await start();
   const skipHours = async (hours) => {
     for (const id of world.ids) world.pause(id);
     await world.runFor(hours * 3_600_000);
@@ -128,44 +128,101 @@ test("a replaced schedule outlasts days while a process declares it, and is dele
     (await messages("coterie.stored-schedules")).filter(
       ({ body }) => !["checkpoint", "question", "answer"].includes(body.kind),
     );
-  await every("n2", "0 0 1 6 *", "old");
-  await every("n3", "0 0 1 6 *", "new");
+  const stored = () =>
+    ask("n1", async ({ tasks }) => (await tasks.storedSchedules()).map(({ pattern }) => pattern));
+  await every("n2", "0 0 1 6 *", 1);
+  await every("n3", "0 0 1 7 *", 1);
   await skipHours(0);
   const [{ id }] = await records();
   for (let i = 0; i < 4; i++) {
     await skipHours(13);
-    t.deepEqual([await stored(), (await records())[0].id], [["new"], id]);
+    t.deepEqual([await stored(), (await records())[0].id], [["0 0 1 7 *"], id]);
   }
   await exit("n2");
   await skipHours(23);
-  t.deepEqual([await stored(), (await records()).length], [["new"], 3]);
+  t.deepEqual([await stored(), (await records()).length], [["0 0 1 7 *"], 3]);
   await skipHours(2);
-  t.deepEqual([await stored(), (await records()).length], [["new"], 1]);
+  t.deepEqual([await stored(), (await records()).length], [["0 0 1 7 *"], 1]);
 });
 
-test("without an id, a changed schedule fires until its last worker has stopped, and unchanged ones go on", async (t) => {
-  const { world, ask, every, firing, stored, exit, warnings } = await start({ cutEveryMs: 2_300 });
-  for (const input of ["old", "same"]) await every("n2", eachSecond, input);
-  for (const input of ["new", "same"]) await every("n3", eachSecond, input);
-  t.deepEqual(
-    [await firing(), await stored()],
-    [
-      ["new", "old", "same"],
-      ["new", "same"],
-    ],
-  );
-  t.regex(warnings.join(), /replaces the stored schedule "\* \* \* \* \* \*" of job.*give each an id/);
+test("without an id, another input is refused, until it has an id or the stored one is removed", async (t) => {
+  const { ask, every, firing, stored, exit, warnings } = await start({ cutEveryMs: 2_300 });
+  for (const input of ["ann", "same"]) await every("n2", eachSecond, input);
   await exit("n2");
-  await exit("n3");
-  await world.runFor(1_000);
-  t.deepEqual(await firing(), ["new", "same"]);
-  await every("n2", eachSecond, "new", { id: "added" });
-  const all = await ask("n3", ({ tasks }) => tasks.storedSchedules());
-  t.deepEqual(all.map(({ input }) => input).sort(), ["new", "same"], "the id was added to the same schedule");
-  t.true(
-    await ask("n3", ({ tasks }) => tasks.removeSchedule("job", all.find(({ input }) => input === "same").id)),
+  const outcomes = await ask("n3", ({ tasks }) =>
+    Promise.allSettled(
+      [["bob"], ["same"], ["cat", { id: "cat" }]].map(
+        (args) => tasks.every("job", eachSecond, ...args).stored,
+      ),
+    ),
   );
-  t.deepEqual(await firing(), ["new"]);
+  t.deepEqual(
+    outcomes.map(({ reason }) => reason?.name),
+    ["OptionError", undefined, undefined],
+  );
+  t.deepEqual(warnings, [outcomes[0].reason.message]);
+  t.deepEqual(await firing(), ["ann", "cat", "same"]);
+  const [, id] = /removeSchedule\("job", "(.*)"\)/.exec(warnings[0]);
+  t.true(await ask("n3", ({ tasks }) => tasks.removeSchedule("job", id)));
+  await every("n3", eachSecond, "bob");
+  t.deepEqual(await firing(), ["bob", "cat", "same"]);
+  await exit("n3");
+  await every("n2", eachSecond, "bob", { id: "added" });
+  await every("n2", eachSecond, "edited", { id: "added" });
+  t.deepEqual(await stored(), ["cat", "edited", "same"]);
+});
+
+test("without an id, an edit of the times replaces only the schedule with that input", async (t) => {
+  const { ask, every, exit, warnings } = await start();
+  for (const input of ["ann", "bob"]) await every("n2", "0 1 * * *", input);
+  await exit("n2");
+  await every("n3", "0 2 * * *", "ann");
+  const all = await ask("n3", ({ tasks }) => tasks.storedSchedules());
+  t.deepEqual(all.map(({ input, pattern }) => `${input} ${pattern}`).sort(), [
+    "ann 0 2 * * *",
+    "bob 0 1 * * *",
+  ]);
+  t.regex(warnings.join(), /replaces the stored schedule "0 1 \* \* \*" of job.*give each an id/);
+});
+
+for (const [id, old, canary, returns = true] of [
+  ["x", {}, {}],
+  [undefined, {}, {}],
+  ["x", { stored: false }, {}],
+  ["x", {}, { stored: false }],
+  [undefined, {}, { stored: false }],
+  ["x", {}, { stored: true }, false],
+])
+  test(`a running version ${returns ? "returns" : "stays replaced"} when its successor stops: ${JSON.stringify([id, old, canary])} [slow]`, async (t) => {
+    const { world, ask, every, exit } = await start();
+    const patterns = async () =>
+      (await ask("n1", ({ tasks }) => tasks.storedSchedules({ all: true })))
+        .filter(({ isStored }) => id || isStored)
+        .map(({ pattern }) => pattern);
+    await every("n2", "0 1 * * *", 1, { id, ...old });
+    await world.runFor(1_000);
+    await every("n3", "0 2 * * *", 1, { id, ...canary });
+    await world.runFor(1_000);
+    const replaced = await patterns();
+    t.false(replaced.includes("0 1 * * *"));
+    for (let i = 0; i < 9; i++) {
+      await world.runFor(10_000);
+      t.deepEqual(await patterns(), replaced);
+    }
+    await exit("n3");
+    await world.runFor(60_000);
+    t.deepEqual(await patterns(), returns ? ["0 1 * * *"] : replaced);
+  });
+
+test("a running version returns when its successor is disposed of, but not once it is removed", async (t) => {
+  const { world, ask, every, stored } = await start();
+  await every("n2", "0 1 * * *", "old", { id: "x" });
+  await (await every("n3", "0 1 * * *", "new", { id: "x" })).dispose();
+  await world.runFor(11_000);
+  t.deepEqual(await stored(), ["old"]);
+  await ask("n3", ({ tasks }) => tasks.removeSchedule("job", "x"));
+  await world.runFor(11_000);
+  t.deepEqual(await stored(), []);
 });
 
 test("disposing stops a stored schedule once no running process declares it, and closing does not", async (t) => {
@@ -182,7 +239,7 @@ test("disposing stops a stored schedule once no running process declares it, and
   t.deepEqual([await firing(), await stored()], [[1], [1]]);
 });
 
-test("a node's schedule is not stored, shares its runs with the stored one, and replaces an earlier version", async (t) => {
+test("a node's schedule is not stored, shares its runs with the stored one, and leaves one with another input alone", async (t) => {
   const { world, every, firing, stored, exit, restart, messages, secondsSince } = await start();
   await betweenRuns(world);
   const since = world.host("n1").clock.wall();
@@ -194,10 +251,16 @@ test("a node's schedule is not stored, shares its runs with the stored one, and 
   await every("n1", eachSecond, "new");
   await every("n1", eachSecond, "kept", { id: "kept", stored: true });
   await every("n3", eachSecond, "client", { id: "client", stored: false });
-  t.deepEqual([await firing(), await stored()], [["client", "kept", "new"], ["kept"]]);
+  t.deepEqual(
+    [await firing(), await stored()],
+    [
+      ["client", "kept", "new", "old"],
+      ["kept", "old"],
+    ],
+  );
   await exit("n3");
   await restart("n1");
-  t.deepEqual(await firing(), ["kept"]);
+  t.deepEqual(await firing(), ["kept", "old"]);
 });
 
 test("the other nodes fire stored schedules while the leader has no scheduler", async (t) => {

@@ -1,3 +1,4 @@
+/// <reference lib="esnext.iterator" />
 import { type Clock, OptionError } from "@coterie/host";
 import { asRunningWork, type Deadline } from "@coterie/node-kit";
 import type { Queues } from "@coterie/queue";
@@ -5,7 +6,7 @@ import { Turns } from "../../turns.ts";
 import { type Declaration, identityOf, identityOfId, timesOf, titleOf, versionOf } from "../declaration.ts";
 import { areApart, jobOf, overlapMsMax, previousOf, rankOf, timeAfter } from "../edits.ts";
 import { MultiMap } from "../multi-map.ts";
-import type { Action } from "../schedule-store.ts";
+import type { Action, Changed } from "../schedule-store.ts";
 import {
   type Body,
   type Checkpoint,
@@ -172,13 +173,13 @@ export class StoredSchedules {
     return result;
   }
 
-  /** Writes nothing if nothing changes. Describes the first schedules without an `id` that were replaced. */
+  /** Writes nothing if nothing changes. */
   change(
     action: Change,
     declarations: readonly Declaration[],
     changer: Changer,
     time: Deadline,
-  ): Promise<string[]> {
+  ): Promise<Changed> {
     return this.#inTurn(time, async () => {
       const { isNeeded, searches } = changer;
       const kind = action === "store" ? "schedule" : "held";
@@ -188,6 +189,8 @@ export class StoredSchedules {
       const skipping: Declaration[] = [];
       const retired = new Map<Stored, Pick<Retirement, "successor" | "process">>();
       const searched = new Map<string, Search>();
+      const unknown = new Map<string, Stored | undefined>();
+      const refused: [string, string][] = [];
       const latest = new Map<string, Declaration>();
       for (const declaration of declarations) {
         await this.#turns.take();
@@ -208,6 +211,16 @@ export class StoredSchedules {
         const before = this.all.get(identity);
         const siblings = this.siblingsOf({ identity, declaration });
         const own = siblings.filter(({ body }) => isNeeded(body.identity) || latest.has(body.identity));
+        const isEdit = siblings.some((one) => !(own.includes(one) || this.isRetired(one)));
+        if (action === "store" && declaration.id === undefined && !before && !isEdit) {
+          const { name } = declaration;
+          if (!unknown.has(name)) unknown.set(name, await this.#unknownTo(changer, name, latest, searched));
+          const other = unknown.get(name);
+          if (other) {
+            refused.push([identity, refusalOf(other.body)]);
+            continue;
+          }
+        }
         const isBack = current !== undefined && this.wasAway(current, at);
         const others = siblings.filter((one) => !(own.includes(one) || retired.get(one)?.successor));
         const mayEdit = (action === "store" || action === "hold") && (!current || isBack);
@@ -235,11 +248,9 @@ export class StoredSchedules {
         const record = { kind, identity, version, declaration, at, ...place } as const;
         added.push(skips && !edited ? record : { ...record, ...this.#pastOf(record, edited, changer) });
         if (current || action === "resume" || this.storedCount === 0) continue;
-        for (const other of this.#predecessorsOf(declaration, searches, searched)) {
-          if (other.body.kind === "schedule" && !retired.has(other) && !isNeeded(other.body.identity))
-            retired.set(other, {});
-          await this.#turns.take();
-        }
+        for (const one of declaration.id === undefined ? others : this.#withoutId(declaration))
+          if (one.body.kind === "schedule" && !(retired.has(one) || this.isRetired(one)))
+            if (!isNeeded(one.body.identity)) retired.set(one, {});
       }
       if (
         action === "store" &&
@@ -261,7 +272,8 @@ export class StoredSchedules {
         for (const identity of dropped) search.dropped.delete(identity);
       }
       const replaced = ends ? [] : [...retired.keys(), ...raced].map(({ body }) => body.declaration);
-      return replaced.flatMap((old) => (old.id === undefined ? titleOf(old) : [])).slice(0, 3);
+      const titles = replaced.flatMap((old) => (old.id === undefined ? titleOf(old) : []));
+      return { replaced: titles.slice(0, 3), refused };
     });
   }
 
@@ -291,33 +303,47 @@ export class StoredSchedules {
       .sort((a, b) => this.doneUntil(b) - this.doneUntil(a))[0];
   }
 
+  /** The schedule that differs only in having no `id`, if there is one. */
+  #withoutId(declaration: Declaration): Stored[] {
+    if (this.index.nextWithoutId(declaration.name, 0) === undefined) return [];
+    const same = this.current(identityOf({ ...declaration, id: undefined }));
+    return same ? [same] : [];
+  }
+
   /**
-   * Yields the schedules that a new schedule may be a later version of. Leaves out those that earlier searches have seen, and
-   * notes in `searched` what this search has seen.
+   * A stored schedule of this name without an `id`, for a job that the process does not declare. A new schedule without an `id`
+   * could be its edit or its neighbour. Leaves out those that earlier searches have seen. If it finds none, it notes in `searched`
+   * what it has seen.
    */
-  *#predecessorsOf(
-    declaration: Declaration,
-    searches: ReadonlyMap<string, Search>,
+  async #unknownTo(
+    { isNeeded, searches }: Changer,
+    name: string,
+    changed: ReadonlyMap<string, Declaration>,
     searched: Map<string, Search>,
-  ): Iterable<Stored> {
-    const { name, id } = declaration;
-    if (searched.has(name) || this.index.nextWithoutId(name, 0) === undefined) return;
-    if (id !== undefined) {
-      const same = this.current(identityOf({ ...declaration, id: undefined }));
-      if (same) yield same;
-      return;
-    }
+  ): Promise<Stored | undefined> {
+    let jobs: ReadonlySet<string> | undefined;
+    const isUnknown = ({ body }: Stored): boolean => {
+      if (body.kind !== "schedule" || isNeeded(body.identity)) return false;
+      jobs ??= new Set(changed.values().map(jobOf));
+      return !jobs.has(jobOf(body.declaration));
+    };
     const search = { upTo: searches.get(name)?.upTo ?? 0, dropped: new Set(searches.get(name)?.dropped) };
-    searched.set(name, search);
-    for (const identity of search.dropped) if (this.current(identity)) yield this.current(identity)!;
+    for (const identity of search.dropped) {
+      const dropped = this.current(identity);
+      if (dropped && isUnknown(dropped)) return dropped;
+      await this.#turns.take();
+    }
     for (
       let next = this.index.nextWithoutId(name, search.upTo);
       next;
       next = this.index.nextWithoutId(name, next.id)
     ) {
+      if (isUnknown(next)) return next;
       search.upTo = next.id;
-      yield next;
+      await this.#turns.take();
     }
+    searched.set(name, search);
+    return undefined;
   }
 
   /** Where a new record continues: at an earlier record with the same times, or after the version that it replaces. */
@@ -418,6 +444,10 @@ export class StoredSchedules {
       time.left,
     );
   }
+}
+
+function refusalOf({ identity, declaration }: ScheduleRecord): string {
+  return `The stored ${titleOf(declaration)} has no id either, and this process does not declare it. To keep both, give the new one an id. To replace the stored one, first call tasks.removeSchedule(${JSON.stringify(declaration.name)}, ${JSON.stringify(identity)}).`;
 }
 
 function few<Item>(siblings: Iterable<Item>): Item[] {
