@@ -8,7 +8,7 @@ import { overlapMsMax } from "./edits.ts";
 import { MultiMap } from "./multi-map.ts";
 import type { Question, Stored } from "./records/record-kinds.ts";
 import type { Changer, StoredSchedules } from "./records/stored-schedules.ts";
-import { askSuccessorMs as askMs, needsProcess, reconnectMs } from "./successors.ts";
+import { askSuccessorMs as askMs, editsOf, hasStopped, needsProcess, reconnectMs } from "./successors.ts";
 
 /** One call of `every`. */
 export interface Held {
@@ -121,7 +121,14 @@ export class HeldSchedules {
       const firing = own && !ended ? this.of(own) : undefined;
       const isRivalHeld = rival?.body.kind === "held";
       const asked = rival && stored.questionOf(rival);
-      if (firing && firing.version === own!.body.version) this.#doubted.delete(identity);
+      // The retired record keeps firing here in the meantime.
+      const edits = ended?.body.kind === "retired" && !ended.body.successor ? editsOf(stored, own!) : [];
+      if (edits.length > 0 && edits.every(needsProcess)) {
+        const findings = edits.map((edit) => hasStopped(stored, edit, { now, wall, askMs }));
+        for (const one of findings) if (typeof one === "object") questions.push(one);
+        if (findings.every((one) => one === true))
+          this.#unsent.hold.add(Object.assign(held, { since: wall }));
+      } else if (firing && firing.version === own!.body.version) this.#doubted.delete(identity);
       else if (rival === undefined || (ended && now - ended.readAt > overlapMsMax)) {
         held.since = rival || ended?.body.successor ? wall : Math.max(held.since, ended?.body.at ?? wall);
         if (!this.#unsent.resume.has(held)) warn(() => `The ${titleOf(held.declaration)} ${comesBack}`);

@@ -368,7 +368,8 @@ export class Scheduler implements Disposable {
         const declared: Declared = { by, versions, onReturn };
         for (const identity of versions.keys()) this.#declared.add(identity, declared);
         for (const [identity, version] of versions) {
-          if ((this.#stored.all.get(identity)?.body.version ?? version) !== version)
+          const known = this.#stored.all.get(identity)?.body;
+          if (version && known && (known.version !== version || known.kind === "held"))
             this.#doubted.add(identity);
           this.#onDeclared(identity);
         }

@@ -24,9 +24,16 @@ export function successorsOf(all: StoredSchedules, identity: string, version: st
     return successor?.body.kind === "held" ? [successor] : undefined;
   }
   if (own.body.version !== version) return ended ? [] : [own];
-  if (!ended || own.body.declaration.id !== undefined) return undefined;
-  const edits = all.siblingsOf(own.body).filter((one) => !(all.isRetired(one) || areApart(own, one)));
+  // Another process has brought this version back, but does not store it.
+  if (!ended) return own.body.kind === "held" ? [] : undefined;
+  const edits = editsOf(all, own);
   return edits.length > 0 ? edits : undefined;
+}
+
+/** The schedules with other times that have replaced a retired one without an `id`. */
+export function editsOf(all: StoredSchedules, retired: Stored): Stored[] {
+  if (retired.body.declaration.id !== undefined) return [];
+  return all.siblingsOf(retired.body).filter((one) => !(all.isRetired(one) || areApart(retired, one)));
 }
 
 /** Whether no process has answered for a successor in time. Otherwise, returns the question to ask now, if there is one. */

@@ -214,6 +214,21 @@ for (const [id, old, canary, returns = true] of [
     t.deepEqual(await patterns(), returns ? ["0 1 * * *"] : replaced);
   });
 
+for (const isStored of [true, false])
+  test(`a node's version returns in place of a client's edit, ${isStored ? "and is stored again" : "without its own client"} [slow]`, async (t) => {
+    const { world, ask, every, exit } = await start();
+    for (const at of ["n1", "n2"]) await every(at, "0 1 * * *", 1);
+    if (!isStored) await exit("n2");
+    await every("n3", "0 2 * * *", 1);
+    await exit("n3");
+    await world.runFor(60_000);
+    const all = await ask("n1", ({ tasks }) => tasks.storedSchedules({ all: true }));
+    t.deepEqual(
+      all.map((one) => [one.pattern, one.isStored]),
+      [["0 1 * * *", isStored]],
+    );
+  });
+
 test("a running version returns when its successor is disposed of, but not once it is removed", async (t) => {
   const { world, ask, every, stored } = await start();
   await every("n2", "0 1 * * *", "old", { id: "x" });
