@@ -24,8 +24,6 @@ export const suite: Suite<Process, Story> = {
       "A lost attempt counts as a failure. So a job with two attempts fails if both of its workers are killed.",
     "quick-rollback-is-a-restart":
       "A schedule that has no id and is not stored makes up its own times if it returns before it is listed as undeclared. It may be a second program's.",
-    "stored-schedule-of-a-canary":
-      "The latest declaration of a stored schedule counts, even after its process has stopped. It may be a script's edit.",
   },
   node: (host) => ({ host }),
   nextRelease: (host) => ({ host }),

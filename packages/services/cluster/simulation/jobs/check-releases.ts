@@ -40,7 +40,7 @@ export function checkReleases(
     const next = clientsStore && workers === "clients" ? undefined : rests[i + 1];
     const own = [...firings.values()].filter((one) => !(next && isMadeUpByRollback(one, rest, next)));
     if (own.length < firings.size) verdict.except("quick-rollback-is-a-restart");
-    checkSchedules(rest, own, verdict, clientsStore && workers !== "nodes");
+    checkSchedules(rest, own, verdict);
   }
 }
 
@@ -101,10 +101,9 @@ function checkSettings({ release, settings }: Rest, { expect, reach }: Verdict):
 }
 
 function checkSchedules(
-  { release, followsCanary, from, until }: Rest,
+  { release, from, until }: Rest,
   firings: readonly Firing[],
-  { expect, except }: Verdict,
-  areStored: boolean,
+  { expect }: Verdict,
 ): void {
   for (const name of Object.keys(releases[release].schedules)) {
     const own = firings.filter(
@@ -117,13 +116,11 @@ function checkSchedules(
         own.every((one) => (one.release ?? code) === code && one.scheduledAt % periodMs === 0)
       );
     };
-    if (followsCanary && areStored && follows(otherThan(release))) except("stored-schedule-of-a-canary");
-    else
-      expect(
-        follows(release),
-        "the schedules are those of the running code",
-        { name, release, from, until },
-        ...own,
-      );
+    expect(
+      follows(release),
+      "the schedules are those of the running code",
+      { name, release, from, until },
+      ...own,
+    );
   }
 }

@@ -85,8 +85,6 @@ export interface Firing {
 /** A time in which only one release has run, and nothing has failed. */
 export interface Rest {
   readonly release: Release;
-  /** Whether a client with the other release has started last, and has stopped. */
-  readonly followsCanary: boolean;
   readonly from: number;
   readonly until: number;
   /** The options in force. `defaults` are those of a queue that was never configured. */

@@ -13,8 +13,8 @@ import {
 
 /** By then, the cluster has noticed which processes have crashed. */
 const noticeMs = 15_000;
-/** By then, the running processes have declared their code again. */
-const returnMs = 60_000;
+/** By then, a gateway has given up a silent client, and the running processes have declared their code again. */
+const returnMs = 150_000;
 
 /** Acts as the application's users, and as the operator who deploys it. */
 export class Rollout {
@@ -52,7 +52,7 @@ export class Rollout {
       await this.#wait(noticeMs);
       if (stop()) return;
       await this.#operate((application) => this.#moveTrials(application));
-      await this.#rest(release, hasCanary);
+      await this.#rest(release);
       world.start(canary);
     }
   }
@@ -147,7 +147,7 @@ export class Rollout {
     await former.moveTo(releases[release].trialJob);
   }
 
-  async #rest(release: Release, followsCanary: boolean): Promise<void> {
+  async #rest(release: Release): Promise<void> {
     await this.#wait(commonPeriodMs + 1_000);
     await this.#operate(async ({ cluster, host }) => {
       const until = host.clock.wall() - 1_000;
@@ -155,7 +155,7 @@ export class Rollout {
       const settings: Record<string, Record<string, unknown>> = {};
       for (const name of ["defaults", ...Object.keys(releases[release].settings)])
         settings[name] = { ...(await (await queues.open(name)).options()) };
-      this.#history.rests.push({ release, followsCanary, from: until - commonPeriodMs, until, settings });
+      this.#history.rests.push({ release, from: until - commonPeriodMs, until, settings });
     });
   }
 
