@@ -35,7 +35,10 @@ export interface Put {
   readonly awaitedBy?: string;
   /** Replaces the queue's `rememberMs`. Ignored before the upgrade to version 10. */
   readonly rememberMs?: number;
-  /** With `isAside`: when the message is due, by the caller's wall clock. It only orders a key. Ignored before version 13. */
+  /**
+   * With `isAside`: when the message is due. It only orders a key. A date is a whole number. The end of a delay depends on the
+   * caller's wall clock, and has a fraction. Ignored before version 13.
+   */
   readonly dueOrder?: number;
 }
 

@@ -37,3 +37,16 @@ for (const [where, id] of [
     await world.runFor(6_000);
     t.deepEqual([ran.size, [...ran].filter(([, order]) => order.join() !== steps.join())], [24, []]);
   });
+
+test("jobs of a key with the same delay keep their order if the first caller's clock is ahead", async (t) => {
+  const { world, ask } = await start();
+  const ran = [];
+  await ask("n1", ({ tasks }) => tasks.work("job", ({ input }) => void ran.push(input)));
+  world.jump("n2", 2_000);
+  for (const id of ["n2", "n3"]) {
+    await ask(id, ({ tasks }) => tasks.add("job", id, { key: "k", delayMs: 5_000 }));
+    await world.runFor(500);
+  }
+  await world.runFor(6_000);
+  t.deepEqual(ran, ["n2", "n3"]);
+});

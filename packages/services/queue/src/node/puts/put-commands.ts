@@ -26,10 +26,10 @@ export interface CallTime {
   readonly isTrusted: boolean;
 }
 
-/** Undefined if the message has neither a date nor a delay. */
+/** See `Put.dueOrder`. Undefined if the message has neither a date nor a delay. */
 export function dueOrderOf(wall: number, at: Date | undefined, delayMs = 0): number | undefined {
   if (at !== undefined) return Math.max(0, at.getTime());
-  return delayMs > 0 ? Math.max(0, wall + delayMs) : undefined;
+  return delayMs > 0 ? Math.max(0, Math.floor(wall + delayMs) - 0.5) : undefined;
 }
 
 /** A client leaves it to its gateway to turn a date into a delay. */
