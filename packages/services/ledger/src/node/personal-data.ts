@@ -39,7 +39,7 @@ export class PersonalFiles implements PersonalData {
   #refuseIfShared(hash: string): void {
     if (this.#isShared)
       throw new PersonalDataNotHereError(
-        `This member of the shared ledger has no record of the personal data ${hash}, which another member may have. Call the member that added it.`,
+        `This member of the shared ledger has no record of the personal data ${hash}, which another member may have. Call the member that added it. If that member throws this error too, the data was erased before release 2.0.`,
       );
   }
 
