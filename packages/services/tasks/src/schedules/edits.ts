@@ -5,7 +5,7 @@ import type { Previous, ScheduleRecord, Stored } from "./records/record-kinds.ts
 
 /** If a process still declares a schedule this long after it has got an `id`, both fire. */
 export const overlapMsMax = 3_600_000;
-/** A schedule that has got an `id` keeps the old ids of its runs for this long. */
+/** A schedule that has got or lost an `id` keeps the old ids of its runs for this long. */
 const oldIdsMs = 600_000;
 const missedMax = 100;
 
@@ -42,7 +42,8 @@ export function timeAfter(times: Times, time: number): number {
 export function previousOf(old: ScheduleRecord, next: ScheduleRecord, done: number, wall: number): Previous {
   const { id, pattern } = old.declaration;
   const missed = missedRuns(old.declaration, next.declaration, done, next.at);
-  return { identity: old.identity, id, pattern, missed, until: next.beside ? 0 : wall + oldIdsMs };
+  const areSiblings = next.beside && id === undefined;
+  return { identity: old.identity, id, pattern, missed, until: areSiblings ? 0 : wall + oldIdsMs };
 }
 
 /** The times that both versions have, and the old version's latest time unless the edit has postponed or dropped that run. */

@@ -19,9 +19,8 @@ export function successorsOf(all: StoredSchedules, identity: string, version: st
   if (own === undefined) return undefined;
   const ended = all.retirementOf(own)?.body;
   if (ended?.successor) {
-    // A stored successor adds the same job, and this version would fire in addition to it.
     const successor = all.current(ended.successor);
-    return successor?.body.kind === "held" ? [successor] : undefined;
+    return successor && [successor];
   }
   if (own.body.version !== version) return ended ? [] : [own];
   // Another process has brought this version back, but does not store it.

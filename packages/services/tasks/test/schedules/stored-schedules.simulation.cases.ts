@@ -229,6 +229,26 @@ for (const isStored of [true, false])
     );
   });
 
+test("each time runs once while an id is added, rolled back, and added again [slow]", async (t) => {
+  const { world, ask, every, exit, messages, secondsSince } = await start();
+  await betweenRuns(world);
+  const since = world.host("n1").clock.wall();
+  const expect = async (hasId, afterMs = 4_000) => {
+    await world.runFor(afterMs);
+    await betweenRuns(world);
+    const ids = (await ask("n1", ({ tasks }) => tasks.storedSchedules())).map(({ id }) => id === "x");
+    t.deepEqual([ids, (await messages("job")).length], [[hasId], secondsSince(since)]);
+  };
+  for (const hasId of [false, true, false, true, false]) {
+    const at = hasId ? "n3" : "n2";
+    await exit(at);
+    await every(at, eachSecond, 1, hasId ? { id: "x" } : {});
+    await expect(hasId);
+  }
+  await exit("n2");
+  await expect(true, 60_000);
+});
+
 test("a running version returns when its successor is disposed of, but not once it is removed", async (t) => {
   const { world, ask, every, stored } = await start();
   await every("n2", "0 1 * * *", "old", { id: "x" });

@@ -224,7 +224,10 @@ export class StoredSchedules {
         const isBack = current !== undefined && this.wasAway(current, at);
         const others = siblings.filter((one) => !(own.includes(one) || retired.get(one)?.successor));
         const mayEdit = (action === "store" || action === "hold") && (!current || isBack);
-        const edited = mayEdit ? this.#editedBy(declaration, before, others, at) : undefined;
+        const undone = mayEdit
+          ? this.#undoneBy(before, (one) => isNeeded(one) || latest.has(one))
+          : undefined;
+        const edited = undone ?? (mayEdit ? this.#editedBy(declaration, before, others, at) : undefined);
         const skips = isBack && declaration.catchUp === "none";
         if (skips && declaration.addsLate) skipping.push(declaration);
         let beside: string[] | undefined;
@@ -244,7 +247,7 @@ export class StoredSchedules {
           continue;
         }
         if (kind === "held" && current?.body.kind === "schedule") retired.set(current, {});
-        if (edited && declaration.id !== undefined) retired.set(edited, { successor: identity });
+        if (edited && (undone || declaration.id !== undefined)) retired.set(edited, { successor: identity });
         const record = { kind, identity, version, declaration, at, ...place } as const;
         added.push(skips && !edited ? record : { ...record, ...this.#pastOf(record, edited, changer) });
         if (current || action === "resume" || this.storedCount === 0) continue;
@@ -293,6 +296,15 @@ export class StoredSchedules {
   wasAway(stored: Stored, at: number): boolean {
     const since = stored.body.kind === "held" && this.questionOf(stored)?.body.listedAt;
     return since ? timeAfter(stored.body.declaration, since) <= at : false;
+  }
+
+  /** The stored successor that a returning schedule replaces in turn. Only one of the two has an `id`, so both would fire. */
+  #undoneBy(before: Stored | undefined, isNeeded: (identity: string) => boolean): Stored | undefined {
+    const identity = before && this.retirementOf(before)?.body.successor;
+    const successor = identity && !isNeeded(identity) ? this.current(identity) : undefined;
+    return successor?.body.kind === "schedule" && successor.body.declaration.needsCode
+      ? successor
+      : undefined;
   }
 
   /** The sibling after whose last run a new or returning schedule continues. */
@@ -360,7 +372,12 @@ export class StoredSchedules {
       const owed = old.body.previous?.missed.find((missed) => missed > added);
       return owed === undefined ? this.doneUntil(old) : owed - 1;
     };
-    if (other) return { previous: previousOf(other.body, record, doneBy(other), wall) };
+    if (other) {
+      const [previous, own] = [previousOf(other.body, record, doneBy(other), wall), other.body.previous];
+      // A recent successor has added its runs with the ids of this schedule.
+      const isRecent = own?.identity === identity && at <= own.until;
+      return { previous: isRecent ? { ...own, missed: previous.missed } : previous };
+    }
     const before = this.all.get(identity);
     const ended = before && this.retirementOf(before)?.body;
     const catchesUp = declaration.catchUp !== "none" && !ended?.successor;
