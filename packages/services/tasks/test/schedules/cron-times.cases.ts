@@ -86,14 +86,7 @@ test("plain patterns have the times that croner gives them", async (t) => {
   const patterns = fc
     .tuple(fc.oneof(fc.constant(""), field(0, 59)), ...fields)
     .map((all) => all.join(" ").trim());
-  const zones = fc.constantFrom(
-    undefined,
-    "UTC",
-    "Europe/Vienna",
-    "Australia/Lord_Howe",
-    "Pacific/Apia",
-    "America/Nuuk",
-  );
+  const zones = fc.constantFrom(undefined, "UTC", "Europe/Vienna", "Australia/Lord_Howe", "Pacific/Apia");
   const changes = [
     "2026-03-29T01:00Z",
     "2026-10-25T01:00Z",
@@ -171,6 +164,11 @@ test("when the clocks change, fixed times run once, and intervals keep their pac
     t.deepEqual(runs(pattern, "Europe/Vienna", "2026-03-28T22:00Z", 8), ["01:00"]);
   }
   t.deepEqual(runs("0 0 * * *", "America/Santiago", "2026-09-05T22:00Z", 12), ["04:00"]);
+  for (const pattern of ["30 23 * * *", "0 23 * * 6", "0 15,45 23 28 3 * 2025-2026"])
+    t.deepEqual(runs(pattern, "America/Nuuk", "2026-03-28T12:00Z", 24), ["01:00"]);
+  for (const pattern of ["*/30 23 * * *", "30 23 * * 0"])
+    t.deepEqual(runs(pattern, "America/Nuuk", "2026-03-28T12:00Z", 24), []);
+  t.deepEqual(runs("30 2 * * *", "PST", "2026-03-08T00:00Z", 24), ["10:00"]);
   for (const night of ["2026-10-25T00:00Z", "2026-03-29T00:00Z"])
     t.deepEqual(runs("*/30 * * * *", "Europe/Vienna", night, 2), ["00:30", "01:00", "01:30", "02:00"]);
 });

@@ -1,5 +1,6 @@
+/// <reference lib="esnext.temporal" />
 import { OptionError } from "@coterie/host";
-import { Cron } from "croner";
+import { Cron, CronPattern } from "croner";
 import { nextPlain, type PlainPattern, parsePlain } from "./plain-pattern.ts";
 import { steadyOffset } from "./zone-offsets.ts";
 
@@ -28,13 +29,16 @@ interface Parsed {
 /** A parsed pattern takes 165 KB, because it has a table of 10,000 years. So all schedules share the latest few. */
 const parsed: Map<string, Parsed> = new Map();
 const parsedMax = 16;
+/** With this rule, "30 2,14 * * *" also runs once on the nights when the clocks change. */
+const fixedTimeRule = "no-wildcard";
+/** A pattern may have no further time, and the clocks never stop changing. */
+const changesMax = 20;
 
 function parse(pattern: string, timeZone: string | undefined): Parsed {
   const key = JSON.stringify([pattern, timeZone ?? [process.env.TZ]]);
   const zone = timeZone === undefined ? {} : { timezone: timeZone };
-  // With this rule, "30 2,14 * * *" also runs once on the nights when the clocks change.
   const found = parsed.get(key) ?? {
-    cron: new Cron(pattern, { ...zone, fixedTimeRule: "no-wildcard" }),
+    cron: new Cron(pattern, { ...zone, fixedTimeRule }),
     isValid: false,
   };
   parsed.delete(key);
@@ -65,12 +69,47 @@ function plainAfter(pattern: string, timeZone: string | undefined, time: number)
 
 function cronerAfter(pattern: string, timeZone: string | undefined, time: number): number {
   const found = parse(pattern, timeZone);
-  if (!(found.gap && found.gap.from <= time && time < found.gap.next))
-    found.gap = {
-      from: time,
-      next: found.cron.nextRun(new Date(time))?.getTime() ?? Number.POSITIVE_INFINITY,
-    };
+  if (!(found.gap && found.gap.from <= time && time < found.gap.next)) {
+    const next = found.cron.nextRun(new Date(time))?.getTime() ?? Number.POSITIVE_INFINITY;
+    found.gap = { from: time, next: skippedRun(pattern, timeZone, time, next) ?? next };
+  }
   return found.gap.next;
+}
+
+/** Croner leaves out a fixed time if the clocks skip it just before midnight. Returns such a change between two times. */
+function skippedRun(
+  pattern: string,
+  timeZone: string | undefined,
+  from: number,
+  to: number,
+): number | undefined {
+  let before: Temporal.ZonedDateTime;
+  try {
+    before = new Temporal.ZonedDateTime(
+      BigInt(Math.floor(from)) * 1_000_000n,
+      timeZone ?? Temporal.Now.timeZoneId(),
+    );
+  } catch {
+    // Only `Intl` knows old names such as "PST".
+    return undefined;
+  }
+  for (let i = 0; i < changesMax; i++) {
+    const change = before.getTimeZoneTransition("next");
+    if (!change || change.epochMilliseconds >= to) break;
+    const [oldOffset, newOffset] = [before.offsetNanoseconds / 1e6, change.offsetNanoseconds / 1e6];
+    const at = change.epochMilliseconds;
+    if (change.hour === 0 && newOffset > oldOffset) {
+      const local = parse(pattern, "UTC").cron.nextRun(new Date(at + oldOffset - 1));
+      if (
+        local &&
+        +local < at + newOffset &&
+        new CronPattern(pattern, undefined, { fixedTimeRule }).isFixedTime
+      )
+        return at;
+    }
+    before = change;
+  }
+  return undefined;
 }
 
 /** The times of a cron pattern, in milliseconds since 1970. */
