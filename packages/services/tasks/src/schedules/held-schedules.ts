@@ -66,6 +66,10 @@ export class HeldSchedules {
   doubt(identity: string): void {
     if (this.#all.has(identity)) this.#doubted.add(identity);
     else this.#doubted.delete(identity);
+    const body = this.#all.size > 0 ? this.#stored.current(identity)?.body : undefined;
+    if (body?.kind === "schedule" && body.declaration.id === undefined)
+      for (const { body: sibling } of this.#stored.siblingsOf(body))
+        if (this.#all.has(sibling.identity)) this.#doubted.add(sibling.identity);
   }
 
   /** The declaration that fires for a record. Versions with the same times share the ids of their runs. */
@@ -121,14 +125,18 @@ export class HeldSchedules {
       const firing = own && !ended ? this.of(own) : undefined;
       const isRivalHeld = rival?.body.kind === "held";
       const asked = rival && stored.questionOf(rival);
-      // The retired record keeps firing here in the meantime.
-      const edits = ended?.body.kind === "retired" && !ended.body.successor ? editsOf(stored, own!) : [];
+      const isInForce = firing !== undefined && firing.version === own!.body.version;
+      // The own record keeps firing here in the meantime. A held edit ends by itself, but a stored one does not.
+      let edits: Stored[] = [];
+      if (ended?.body.kind === "retired" && !ended.body.successor) edits = editsOf(stored, own!);
+      else if (isInForce && isRivalHeld)
+        edits = editsOf(stored, own!).filter((edit) => edit.body.kind === "schedule" && needsProcess(edit));
       if (edits.length > 0 && edits.every(needsProcess)) {
         const findings = edits.map((edit) => hasStopped(stored, edit, { now, wall, askMs }));
         for (const one of findings) if (typeof one === "object") questions.push(one);
         if (findings.every((one) => one === true))
-          this.#unsent.hold.add(Object.assign(held, { since: wall }));
-      } else if (firing && firing.version === own!.body.version) this.#doubted.delete(identity);
+          this.#unsent.hold.add(ended ? Object.assign(held, { since: wall }) : held);
+      } else if (isInForce) this.#doubted.delete(identity);
       else if (rival === undefined || (ended && now - ended.readAt > overlapMsMax)) {
         held.since = rival || ended?.body.successor ? wall : Math.max(held.since, ended?.body.at ?? wall);
         if (!this.#unsent.resume.has(held)) warn(() => `The ${titleOf(held.declaration)} ${comesBack}`);

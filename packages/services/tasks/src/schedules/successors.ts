@@ -29,10 +29,10 @@ export function successorsOf(all: StoredSchedules, identity: string, version: st
   return edits.length > 0 ? edits : undefined;
 }
 
-/** The schedules with other times that have replaced a retired one without an `id`. */
-export function editsOf(all: StoredSchedules, retired: Stored): Stored[] {
-  if (retired.body.declaration.id !== undefined) return [];
-  return all.siblingsOf(retired.body).filter((one) => !(all.isRetired(one) || areApart(retired, one)));
+/** The schedules with other times that have replaced one without an `id`. */
+export function editsOf(all: StoredSchedules, own: Stored): Stored[] {
+  if (own.body.declaration.id !== undefined) return [];
+  return all.siblingsOf(own.body).filter((one) => !(all.isRetired(one) || areApart(own, one)));
 }
 
 /** Whether no process has answered for a successor in time. Otherwise, returns the question to ask now, if there is one. */

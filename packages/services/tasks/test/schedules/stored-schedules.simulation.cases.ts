@@ -229,6 +229,21 @@ for (const isStored of [true, false])
     );
   });
 
+test("a client's edit of a schedule that only a node declares ends with that client [slow]", async (t) => {
+  const { world, every, exit, stored, messages, secondsSince } = await start();
+  await betweenRuns(world);
+  const since = world.host("n1").clock.wall();
+  await every("n1", eachSecond, 1);
+  await world.runFor(6_000);
+  await every("n2", "0 2 * * *", 1);
+  await world.runFor(60_000);
+  t.deepEqual(await stored(), [1]);
+  await exit("n2");
+  await world.runFor(60_000);
+  await betweenRuns(world);
+  t.deepEqual([await stored(), (await messages("job")).length], [[], secondsSince(since)]);
+});
+
 test("each time runs once while an id is added, rolled back, and added again [slow]", async (t) => {
   const { world, ask, every, exit, messages, secondsSince } = await start();
   await betweenRuns(world);

@@ -237,9 +237,11 @@ export class StoredSchedules {
           beside = [...known.map(({ body }) => body.identity), ...few(batch.get(job)).map(identityOf)];
           batch.add(job, declaration);
         }
-        for (const one of beside && current && action === "store" ? others : [])
+        for (const one of beside && current && action !== "resume" ? others : [])
           if (one.body.kind === "schedule" && !this.isRetired(one) && !areApart(current!, one))
-            retired.set(one, {});
+            if (action === "store" || this.questionOf(one)?.body.kind === "question")
+              // A held schedule only ends a sibling for which no process has answered.
+              retired.set(one, {});
         const place = { beside, rank: before && !isBack ? rankOf(before) : undefined };
         if (isSame && !edited && !skips && covers(current.body, kind, declaration)) {
           if (beside && own.some((one) => !areApart(current, one)))
