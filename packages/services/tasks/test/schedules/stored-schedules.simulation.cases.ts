@@ -172,6 +172,15 @@ test("without an id, another input is refused, until it has an id or the stored 
   t.deepEqual(await stored(), ["cat", "edited", "same"]);
 });
 
+test("without an id, a further input is stored once the process has declared the stored one", async (t) => {
+  const { every, exit, stored } = await start({ clients: 1 });
+  await every("n2", "0 1 * * *", "bob");
+  await exit("n2");
+  await t.throwsAsync(every("n2", "0 1 * * *", "ann"), { message: /declare the stored one first/ });
+  for (const input of ["bob", "ann"]) await every("n2", "0 1 * * *", input);
+  t.deepEqual(await stored(), ["ann", "bob"]);
+});
+
 test("without an id, an edit of the times replaces only the schedule with that input", async (t) => {
   const { ask, every, exit, warnings } = await start();
   for (const input of ["ann", "bob"]) await every("n2", "0 1 * * *", input);

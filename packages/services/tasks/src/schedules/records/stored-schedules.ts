@@ -466,7 +466,7 @@ export class StoredSchedules {
 }
 
 function refusalOf({ identity, declaration }: ScheduleRecord): string {
-  return `The stored ${titleOf(declaration)} has no id either, and this process does not declare it. To keep both, give the new one an id. To replace the stored one, first call tasks.removeSchedule(${JSON.stringify(declaration.name)}, ${JSON.stringify(identity)}).`;
+  return `The stored ${titleOf(declaration)} has no id either, and this process has not declared it. To keep both, give the new one an id, or declare the stored one first. To replace the stored one, call every again after tasks.removeSchedule(${JSON.stringify(declaration.name)}, ${JSON.stringify(identity)}).`;
 }
 
 function few<Item>(siblings: Iterable<Item>): Item[] {
