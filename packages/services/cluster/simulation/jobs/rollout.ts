@@ -13,8 +13,10 @@ import {
 
 /** By then, the cluster has noticed which processes have crashed. */
 const noticeMs = 15_000;
-/** By then, a gateway has given up a silent client, and the running processes have declared their code again. */
-const returnMs = 150_000;
+/** By then, the running processes have declared their code again. */
+const returnMs = 60_000;
+/** By then, a gateway has given up a client that has vanished without closing. */
+const silenceMs = 80_000;
 
 /** Acts as the application's users, and as the operator who deploys it. */
 export class Rollout {
@@ -125,20 +127,22 @@ export class Rollout {
     world.deploy(id, release);
     await this.use(3_000, 3);
     if (world.node(id)?.application) count("canary stopped");
-    await this.#stop(id);
+    const hasClosed = await this.#stop(id);
     world.deploy(id, otherThan(release));
-    await this.#wait(returnMs);
+    await this.#wait(returnMs + (hasClosed ? 0 : silenceMs));
   }
 
-  /** Kills a process, or first lets it close. */
-  async #stop(id: NodeId): Promise<void> {
+  /** Kills a process, or first lets it close. Returns whether it has closed. */
+  async #stop(id: NodeId): Promise<boolean> {
     const { world, count } = this.#stage;
-    if (world.node(id)?.application && this.#random.float() < 0.5) {
+    const closes = world.node(id)?.application !== undefined && this.#random.float() < 0.5;
+    if (closes) {
       world.node(id)!.isClosing = true;
       await world.call(id, ({ application }) => application!.cluster.close());
       count("process closed for a deployment");
     }
     world.crash(id, "process");
+    return closes;
   }
 
   async #moveTrials({ cluster, code: { release } }: Application): Promise<void> {
