@@ -3,6 +3,8 @@ import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { openGuide, stopsCleanly } from "./guide.ts";
 
+const key = crypto.randomUUID();
+
 async function openApp(t: ExecutionContext) {
   const guide = await openGuide(t, "docs/guides/background-jobs.md", ["3000"]);
   const url = guide.local("http://127.0.0.1:3000");
@@ -12,7 +14,7 @@ async function openApp(t: ExecutionContext) {
     url,
     async start(file: string) {
       // AVA sets NODE_ENV to "test".
-      const app = guide.run(`NODE_ENV=development node ${file}`);
+      const app = guide.run(`NODE_ENV=development CONSOLE_KEY=${key} node ${file}`);
       await app.prints("Listening");
       return app;
     },
@@ -36,7 +38,10 @@ test("background jobs: Express retries a job, reports its status, and keeps a fa
   const { id } = JSON.parse(await add("ada"));
   const failed = { status: "failed", attempts: 1, error: "ada is not an email address" };
   t.deepEqual(JSON.parse(await reaches(id, "failed")), failed);
-  t.regex(await (await fetch(`${url}/coterie?panel=Failed+jobs`)).text(), /ada is not an email address/);
+  t.regex(
+    await (await fetch(`${url}/coterie/${key}?panel=Failed+jobs`)).text(),
+    /ada is not an email address/,
+  );
   for (const unknown of ["999", "0", "x"]) t.is((await fetch(`${url}/jobs/${unknown}`)).status, 404);
   await stopsCleanly(t, app);
 });
@@ -47,7 +52,8 @@ test("background jobs: a CommonJS app adds a job, whose retries continue after a
   t.is(await add("ada@example.com"), '{"id":1}');
   await stopsCleanly(t, first);
   await (await start("app.cjs")).prints("Job 1: sent to ada@example.com");
-  t.is((await fetch(`${url}/coterie`)).status, 200);
+  t.is((await fetch(`${url}/coterie/${key}`)).status, 200);
+  t.is((await fetch(`${url}/coterie`)).status, 403);
 });
 
 test("background jobs: the app's test exits, and leaves no data folder", async (t) => {

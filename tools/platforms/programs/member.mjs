@@ -75,7 +75,7 @@ const actions = {
   },
 };
 
-const panel = createConsole(cluster);
+const panel = createConsole(cluster, { authorize: () => "write" });
 const server = createServer(async (request, response) => {
   response.setHeader("connection", "close");
   if (request.url.startsWith("/coterie")) return panel(request, response);

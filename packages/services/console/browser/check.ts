@@ -41,7 +41,7 @@ for (let i = 0; i < 5; i++) {
 for (const key of ["m", "n", "o"]) await store.put(key, "1");
 const done: ActionRecord[] = [];
 await using stage = await openStage(
-  createConsole(cluster, { panels: [own], onAction: (one) => done.push(one) }),
+  createConsole(cluster, { authorize: () => "write", panels: [own], onAction: (one) => done.push(one) }),
 );
 const page = await stage.browser.newPage({ timezoneId: "Asia/Tokyo" });
 const errors: string[] = [];

@@ -16,7 +16,7 @@ const directory = mkdtempSync(join(tmpdir(), "console-"));
 process.on("exit", () => rmSync(directory, { recursive: true }));
 const yesterday: number = await prepareHistory(directory);
 await using cluster = await openCluster({ id: "app-0", directory });
-await using stage = await openStage(createConsole(cluster));
+await using stage = await openStage(createConsole(cluster, { authorize: () => "write" }));
 
 const screens = {
   light: { viewport: { width: 1280, height: 900 } },

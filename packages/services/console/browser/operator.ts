@@ -36,7 +36,7 @@ for (let from = 0; from < count; from += 1_000) {
 
 for (const javaScriptEnabled of [true, false]) {
   // A new console knows nothing of the search before.
-  await using stage = await openStage(createConsole(cluster));
+  await using stage = await openStage(createConsole(cluster, { authorize: () => "write" }));
   const page = await stage.browser.newPage({ javaScriptEnabled });
   page.setDefaultTimeout(limitMs);
   const further = page.getByRole("link", { name: "Continue the search" });

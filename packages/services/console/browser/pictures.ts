@@ -71,7 +71,9 @@ Error.prepareStackTrace = (error, frames) =>
 
 await mkdir(folder, { recursive: true });
 await using shop = await openShop();
-await using stage = await openStage(createConsole(shop.nodes[0]!, { title: "Shop" }));
+await using stage = await openStage(
+  createConsole(shop.nodes[0]!, { title: "Shop", authorize: () => "write" }),
+);
 const first = await stage.browser.newPage(looks.light);
 await first.goto(stage.addressOf());
 await shop.nodes[4]![Symbol.asyncDispose]();

@@ -71,7 +71,7 @@ for (const [i, cents] of prices.entries())
 for (const product of ["tea", "<b>cups</b>"]) await objects.get("cart", "ann").add(product, 450);
 await Promise.allSettled([0, 1, 3, 4, 5].map((i) => runsOf(objects).result("order", `A-${1040 + i}`)));
 
-await using stage = await openStage(createConsole(node));
+await using stage = await openStage(createConsole(node, { authorize: () => "write" }));
 const page = await stage.browser.newPage({ viewport: { width: 1280, height: 800 } });
 await mkdir(pictures, { recursive: true });
 const picture = (name: string): Promise<unknown> =>

@@ -8,7 +8,7 @@ export interface Shop extends AsyncDisposable {
 
 /** A cluster of five nodes in memory, with the data of a web shop and some trouble. */
 export async function openShop(): Promise<Shop> {
-  const common = { inMemory: true, steadyMs: 0, version: "2.4.1" };
+  const common = { inMemory: true, listen: "tcp://127.0.0.1:*", steadyMs: 0, version: "2.4.1" };
   const first = await openCluster({ ...common, id: "app-0" });
   const nodes = [first];
   const seeds = [first.host.transport.address];

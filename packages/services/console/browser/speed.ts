@@ -84,7 +84,7 @@ async function fill(cluster: ClusterHandle): Promise<void> {
 
 await using cluster = await openCluster({ id: "a", inMemory: true });
 await fill(cluster);
-await using stage = await openStage(createConsole(cluster));
+await using stage = await openStage(createConsole(cluster, { authorize: () => "write" }));
 const page = await stage.browser.newPage();
 const session = await page.context().newCDPSession(page);
 await session.send("Performance.enable", { timeDomain: "threadTicks" });

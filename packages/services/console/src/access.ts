@@ -1,5 +1,5 @@
 import { randomBytes, timingSafeEqual } from "node:crypto";
-import { hidesAddress, isCrossOrigin, isLocalRequest, type RequestHead } from "@coterie/node-kit/web-server";
+import { hidesAddress, isCrossOrigin, type RequestHead } from "@coterie/node-kit/web-server";
 
 /** What a user may do: see everything, or also act. `actions` names actions that a reader may use. Undefined: nothing. */
 export type Access =
@@ -17,11 +17,6 @@ export interface ConsoleRequest {
   readonly head: RequestHead;
   /** Returns the body as text. Throws if it is too long. */
   readonly body: () => Promise<string>;
-}
-
-/** The access without `authorize`: everything for direct requests from this machine, and nothing for others. */
-export function localAccess({ head }: ConsoleRequest): Access {
-  return isLocalRequest(head) ? "write" : undefined;
 }
 
 const cookieName = "coterie-console";

@@ -70,8 +70,7 @@ export class Pages {
     if (asset !== undefined) return asset;
     const rights = rightsOf(access);
     if (rights === undefined) {
-      const text =
-        "Your login does not allow you to see this page. Without a login, it can only be opened on the machine itself, as localhost and not through a proxy. To add a login, set the console's option authorize.";
+      const text = "You are not logged in, or your login does not allow you to see this page.";
       const frame = renderFrame({ title: this.#title, content: renderMessage("No access", text) });
       return { status: 403, body: frame.text, headers };
     }

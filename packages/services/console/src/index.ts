@@ -30,12 +30,12 @@ export function createConsole(options: ConsoleOptions): Console;
 /** Creates web pages that show a cluster, and let authorized users act on it. Throws `ConsoleOptionError`. */
 export function createConsole(
   // With `ClusterHandle` in the union, an object literal may also have the members that the console does not use.
-  clusterOrOptions: ConsoleCluster | ClusterHandle | ConsoleOptions,
-  clusterOptions?: ConsoleOptions,
+  cluster: ConsoleCluster | ClusterHandle,
+  options: ConsoleOptions,
 ): Console;
 export function createConsole(
   clusterOrOptions: ConsoleCluster | ConsoleOptions,
-  clusterOptions: ConsoleOptions = {},
+  clusterOptions: Partial<ConsoleOptions> = {},
 ): Console {
   if (clusterOrOptions instanceof Promise)
     throw new ConsoleOptionError("createConsole needs a cluster: await openCluster().");
@@ -45,7 +45,7 @@ export function createConsole(
       : undefined;
   if (!cluster && Object.keys(clusterOptions ?? {}).length > 0)
     throw new ConsoleOptionError("createConsole takes a cluster and options, or only options with panels.");
-  const options = cluster ? clusterOptions : (clusterOrOptions as ConsoleOptions);
+  const options = (cluster ? clusterOptions : clusterOrOptions) as ConsoleOptions;
   checkOptions(options);
   const subject: Subject = cluster
     ? clusterSubject(cluster)

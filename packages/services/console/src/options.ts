@@ -10,11 +10,8 @@ export interface ConsoleOptions {
   readonly title?: string;
   /** Custom panels, which are shown after the built-in ones. */
   readonly panels?: readonly Panel[];
-  /**
-   * Receives your server's request object and returns the user's permissions. Default: full access for direct requests from
-   * this machine, and none for others.
-   */
-  readonly authorize?: (request: IncomingMessage | Request) => Access | Promise<Access>;
+  /** Receives your server's request object and returns the user's permissions. */
+  readonly authorize: (request: IncomingMessage | Request) => Access | Promise<Access>;
   /** Called when an action finishes. Use it to keep a permanent audit log. */
   readonly onAction?: (record: ActionRecord) => unknown;
 }
@@ -24,6 +21,10 @@ export function checkOptions(options: ConsoleOptions): void {
   if (typeof options !== "object" || options === null)
     throw new ConsoleOptionError("createConsole takes a cluster and options, or only options with panels.");
   refuseUnknown("createConsole", options, ["title", "panels", "authorize", "onAction"], ConsoleOptionError);
+  if (options.authorize === undefined)
+    throw new ConsoleOptionError(
+      'createConsole needs the option authorize, because the console shows all data. Pass a function that checks the login of a request, and returns "read", "write" or undefined.',
+    );
   for (const name of ["authorize", "onAction"] as const)
     if (!["undefined", "function"].includes(typeof options[name]))
       throw new ConsoleOptionError(`${name} must be a function.`);

@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { createServer, request } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
+import { openCluster } from "@coterie/cluster";
 import { createText } from "@coterie/crdt";
 import test, { type ExecutionContext } from "ava";
 import { type Access, type ActionRecord, createConsole, type Panel } from "../src/index.ts";
@@ -67,9 +68,9 @@ test("anything but a right denies access", async (t) => {
   }
 });
 
-/** Serves a console without `authorize`. `parse` stands for a middleware. */
+/** Serves a console. `parse` stands for a middleware. */
 async function served(t: ExecutionContext, parse = async (_: object) => {}) {
-  const panel = createConsole({ panels: [own] });
+  const panel = createConsole({ panels: [own], authorize: () => "write" });
   const server = createServer(async (request, response) => {
     await parse(request);
     await panel(request, response);
@@ -91,23 +92,14 @@ async function served(t: ExecutionContext, parse = async (_: object) => {}) {
   };
 }
 
-test("without `authorize`, only direct requests from this machine and origin are served", async (t) => {
-  const send = await served(t);
-  t.is((await send({})).status, 200);
-  t.is((await send({ host: "localhost:80", origin: "http://localhost:80" })).status, 200);
-  for (const headers of [
-    { "x-forwarded-for": "10.0.0.1" },
-    { "x-forwarded-host": "shop.example" },
-    { connection: "upgrade" },
-    { host: "evil.example" },
-    { origin: "http://localhost:1" },
-  ])
-    t.is((await send(headers as Record<string, string>)).status, 403);
-  t.is(
-    (await new Visitor(createConsole({})).open()).status,
-    403,
-    "the Fetch API does not tell who is connected",
-  );
+test("no console is created without `authorize`", async (t) => {
+  await using cluster = await openCluster({ inMemory: true });
+  for (const args of [[cluster], [cluster, {}], [cluster, { authorize: undefined }], [{ panels: [own] }]])
+    t.throws(() => createConsole(...(args as [never])), {
+      code: "CONSOLE_OPTION",
+      message: /needs the option authorize/,
+    });
+  t.is((await new Visitor(createConsole(cluster, { authorize: () => "read" })).open()).status, 200);
 });
 
 test("an odd path, a long form and an error of `authorize` get an answer that reveals nothing", async (t) => {

@@ -157,7 +157,13 @@ test("API: a reader changes nothing, and web pages get nothing", async (t) => {
 });
 
 test("API: a removed node is no longer listed, although it still runs [slow]", async (t) => {
-  await using first = await openCluster({ id: "a", inMemory: true, log: () => {}, steadyMs: 100 });
+  await using first = await openCluster({
+    id: "a",
+    listen: "tcp://127.0.0.1:*",
+    inMemory: true,
+    log: () => {},
+    steadyMs: 100,
+  });
   const seeds = [first.status().members[0]!.address];
   await using _second = await openCluster({ id: "b", inMemory: true, log: () => {}, seeds });
   const panel = createConsole(first, { authorize: () => "write" });
@@ -175,14 +181,16 @@ test("API: a browser gets the pages at a path that looks like a route", async (t
   t.regex(await (await ask("GET", "", { headers: { accept: "text/html" } })).text(), /^<!doctype html>/i);
 });
 
-test("API: without authorize, only direct requests from this machine are served", async (t) => {
-  const panel = createConsole(await opened());
+test("API: a request from this machine gets only what authorize allows", async (t) => {
+  let access: Access = "write";
+  const panel = createConsole(await opened(), { authorize: () => access });
   const server = createServer(panel).listen(0, "127.0.0.1");
   t.teardown(() => void server.close().closeAllConnections());
   await once(server, "listening");
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/kv/local`;
   t.is((await fetch(url, { method: "PUT", body: "x" })).status, 200);
   t.is((await fetch(url, { method: "PUT", body: new Uint8Array(2 ** 21) })).status, 413);
-  t.is((await fetch(url, { headers: { "x-forwarded-for": "192.0.2.1" } })).status, 403);
+  access = undefined;
+  t.is((await fetch(url)).status, 403);
   t.is((await panel.fetch(new Request(url))).status, 403);
 });

@@ -94,6 +94,11 @@ test("a panel that never answers is not shown as empty or as zero", async (t) =>
 });
 
 test("invalid options are refused", (t) => {
-  for (const options of [undefined, Promise.resolve(), { panels: [{}] }, { authorize: "write" }])
+  for (const options of [
+    undefined,
+    Promise.resolve(),
+    { panels: [{}], authorize() {} },
+    { authorize: "write" },
+  ])
     t.throws(() => createConsole(options as never), { code: "CONSOLE_OPTION" });
 });

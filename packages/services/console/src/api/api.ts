@@ -36,7 +36,7 @@ async function checkAccess({ method, head, access }: Arrival): Promise<void> {
     throw new Problem(
       403,
       "NO_ACCESS",
-      "The console denies access: give a token that its authorize accepts, with --token or COTERIE_API_TOKEN. Without authorize, it serves only direct requests from its own machine.",
+      "The console denies access: give a token that its authorize accepts, with --token or COTERIE_API_TOKEN.",
     );
   if (method !== "GET" && rights.may !== "write")
     throw new Problem(403, "READ_ONLY", "This user may only read: give a token that may write.");

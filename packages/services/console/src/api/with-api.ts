@@ -8,7 +8,6 @@ import {
   nodeBody,
   sendAnswer,
 } from "@coterie/server-shell/internal/http";
-import { localAccess } from "../access.ts";
 import type { ConsoleCluster } from "../console-cluster.ts";
 import { fromFetch, fromNode } from "../http/requests.ts";
 import type { Handler } from "../http/serve.ts";
@@ -26,15 +25,14 @@ export function withApi(
 
   const handler = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     if (!URL.canParse(request.url ?? "/", "http://console")) return pages(request, response);
-    const own = fromNode(request);
     const disconnected = new AbortController();
     const arrival: Arrival = {
-      ...own,
+      ...fromNode(request),
       path: (request.url ?? "/").split("?")[0]!,
       url: request.url,
       body: () => nodeBody(request),
       signal: disconnected.signal,
-      access: () => (authorize ? authorize(request) : localAccess(own)),
+      access: () => authorize(request),
     };
     const route = api.routeOf(arrival);
     if (route === undefined) return pages(request, response);
@@ -53,7 +51,7 @@ export function withApi(
         return demandBody(await readChunks(request.body ?? [], bodyBytesMax));
       },
       signal: request.signal,
-      access: () => (authorize ? authorize(request) : localAccess(own)),
+      access: () => authorize(request),
     };
     const route = api.routeOf(arrival);
     if (route === undefined) return pages.fetch(request);

@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { emitWarning, errorText } from "@coterie/node-kit";
 import { Problem } from "@coterie/server-shell/internal/http";
-import { type ConsoleRequest, localAccess } from "../access.ts";
+import type { ConsoleRequest } from "../access.ts";
 import type { Pages } from "../console.ts";
 import type { ConsoleOptions } from "../options.ts";
 import { renderNotice } from "../views/frame.ts";
@@ -24,7 +24,7 @@ const failure = (status: number, result: string): Answer => ({
 export function serve(pages: Pages, authorize: ConsoleOptions["authorize"]): Handler {
   const answer = async (own: ConsoleRequest, original: IncomingMessage | Request): Promise<Answer> => {
     try {
-      return await pages.answer(own, authorize ? await authorize(original) : localAccess(own));
+      return await pages.answer(own, await authorize(original));
     } catch (error) {
       if (error instanceof LongFormError) return failure(413, error.message);
       if (error instanceof Problem) return failure(error.status, error.message);

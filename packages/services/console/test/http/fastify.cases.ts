@@ -7,7 +7,7 @@ test("as a plugin of Fastify, it serves pages and the API below its prefix, and 
   await using cluster = await openCluster({ inMemory: true });
   const app = fastify();
   t.teardown(() => app.close());
-  app.register(createConsole(cluster).fastify, { prefix: "/coterie" });
+  app.register(createConsole(cluster, { authorize: () => "write" }).fastify, { prefix: "/coterie" });
   app.post("/orders", async ({ body }) => ({ got: body }));
   const address = await app.listen({ host: "127.0.0.1", port: 0 });
   const text = async (path: string, init?: RequestInit) => (await fetch(address + path, init)).text();

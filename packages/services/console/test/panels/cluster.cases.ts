@@ -150,7 +150,7 @@ test("ending the holder's session frees its lock", async (t) => {
 });
 
 test("a leadership is handed over, a node is taken out, and silence is not shown as zero [slow]", async (t) => {
-  const common = { inMemory: true, steadyMs: 0 };
+  const common = { inMemory: true, listen: "tcp://127.0.0.1:*", steadyMs: 0 };
   const a = await openCluster({ ...common, id: "a" });
   const join = (id: string) => openCluster({ ...common, id, seeds: [a.host.transport.address] });
   const [b, c] = await Promise.all([join("b"), join("c")]);

@@ -27,6 +27,7 @@ export async function served(t: ExecutionContext, options: Parameters<typeof ope
     server.close();
   });
   const connect = async (token?: string): Promise<ClusterHandle> => {
+    token ??= (await node.tokens.create({ scopes: ["all"] })).token;
     clients.push(await openCluster({ url, token, log() {} }));
     return clients.at(-1)!;
   };
