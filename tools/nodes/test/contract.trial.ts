@@ -92,7 +92,7 @@ const scenarios: readonly Scenario[] = [
     needsConsole: true,
     async run(t, { members: [node], configuration }) {
       await node.stop();
-      node.start("--console", String(node.ports.console));
+      node.start("--console", String(node.ports.console), "--insecure-console");
       await node.ready();
       await until("the console answers", () => node.text("console", "/"));
       for (const title of configuration.panels!) {

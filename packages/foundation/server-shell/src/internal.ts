@@ -20,7 +20,8 @@ export {
   transfer,
 } from "./node/calls.ts";
 export { runServer, type ServerCommand, type ServerProcess } from "./node/command.ts";
-export { linkOptions } from "./node/encryption.ts";
+export { authorizeLocal, type ConsoleGuard, guardConsole, refuseConsole } from "./node/console-guard.ts";
+export { closedKeys, linkOptions } from "./node/encryption.ts";
 export { awaitGoodCopy, type GoodCopySearch } from "./node/good-copy.ts";
 export { type Group, type GroupStatus, type OpenGroups, statusOf, statusOfAll } from "./node/groups.ts";
 export { listenOn } from "./node/listen.ts";
@@ -37,7 +38,7 @@ export { whyNotReady } from "./node/readiness.ts";
 export { inStoppedNode, recovering, recoverNode } from "./node/recovery.ts";
 export { surviveReloadSignal } from "./node/reload-signal.ts";
 export { addRoundTrips, measureRoundTrips } from "./node/round-trips.ts";
-export { isOwnViewRoute, type OwnView, onOwnView } from "./problems/own-view.ts";
+export { fromLoopbackPort, isOwnViewRoute, type OwnView, onOwnView } from "./problems/own-view.ts";
 export type { ListedProblem } from "./problems/problem.ts";
 export { listedWork, missingMajority, statusProblems, workSubjects } from "./problems/status-problems.ts";
 export { counted, distanceText, durationText, numberText, shortened } from "./problems/wording.ts";

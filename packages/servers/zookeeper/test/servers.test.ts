@@ -10,3 +10,4 @@ import "./access/ports.cases.ts";
 import "./members/reconfig.cases.ts";
 import "./sessions/server.cases.ts";
 import "./monitoring/panels.cases.ts";
+import "./run/console.cases.ts";

@@ -1,12 +1,18 @@
 import { type HostOptions, keysFromSecretFile } from "@coterie/host";
+import { generateKeys, type SecurityOptions } from "@coterie/transport";
 
-/** The transport's options for the links between servers. */
+/** Keys that no other process has, for a node that admits no other nodes. */
+export const closedKeys = (): SecurityOptions => ({ ...generateKeys(), peers: new Map() });
+
+/** The transport's options for the links between servers. A server without a fixed port or a flag for links admits no others. */
 export async function linkOptions(flags: {
+  readonly listen: string;
   readonly insecure: boolean;
   readonly advertise?: string | undefined;
   readonly secretFile?: string | undefined;
 }): Promise<NonNullable<HostOptions["transport"]>> {
-  const { insecure, advertise, secretFile } = flags;
-  const security = secretFile !== undefined && { security: await keysFromSecretFile(secretFile) };
-  return { insecure, ...(advertise !== undefined && { advertise }), ...security };
+  const { listen, insecure, advertise, secretFile } = flags;
+  const options = { insecure, ...(advertise !== undefined && { advertise }) };
+  if (secretFile !== undefined) return { ...options, security: await keysFromSecretFile(secretFile) };
+  return listen.endsWith(":*") && !insecure ? { ...options, security: closedKeys() } : options;
 }

@@ -11,6 +11,12 @@ export interface OwnView<Cluster> {
 /** The key of an option of `openCluster`: a function that gets the `OwnView` before the node waits for a majority. */
 export const onOwnView: unique symbol = Symbol.for("coterie.onOwnView");
 
+/**
+ * A server that owns a port on loopback sets this property of its requests. Programs on its machine then need no token, until the
+ * cluster has one. An application's server must not set it, because a proxy makes any request look local.
+ */
+export const fromLoopbackPort: unique symbol = Symbol.for("coterie.fromLoopbackPort");
+
 /** Whether a route of the gateway shows only the node's own state, and must therefore answer without a majority. */
 export const isOwnViewRoute = (method: string | undefined, path: string): boolean =>
   method === "GET" && /^\/(status|members|health|problems)$/.test(path);

@@ -23,6 +23,7 @@ links between nodes with a secret that they share. --insecure turns that off; us
 --message-bytes-max   the largest message body, the same on all nodes; default: 16777216
 --console             serves web pages, on this machine only, that show queues and messages, and move or purge them
 --http                serves the same pages, and also /queues and /metrics
+--insecure-console    keeps --console and --http although the broker has users; every user of the machine gets full access
 --join                adds this node to the running cluster that --peers names, if its folder is empty
 --cert --key          encrypt client connections (amqps) and the HTTP API; files in PEM
 --client-ca           requires client certificates signed by this CA
@@ -44,6 +45,7 @@ const options = {
   "message-bytes-max": { type: "string" },
   http: { type: "string" },
   console: { type: "string" },
+  "insecure-console": { type: "boolean", default: false },
   cert: { type: "string" },
   key: { type: "string" },
   "client-ca": { type: "string" },
@@ -87,6 +89,7 @@ export interface Flags extends Membership {
   readonly mqttPort: number | undefined;
   readonly httpPort: number | undefined;
   readonly consolePort: number | undefined;
+  readonly insecureConsole: boolean;
   readonly messageBytesMax: number | undefined;
   readonly cert: string | undefined;
   readonly key: string | undefined;
@@ -118,6 +121,7 @@ export function parseFlags(args: readonly string[]): Flags {
     mqttPort: values.mqtt === undefined ? undefined : portOf("--mqtt", values.mqtt),
     httpPort: values.http === undefined ? undefined : portOf("--http", values.http),
     consolePort: values.console === undefined ? undefined : portOf("--console", values.console),
+    insecureConsole: values["insecure-console"],
     messageBytesMax: size === undefined ? undefined : messageBytesOf(size),
   };
 }

@@ -1,8 +1,17 @@
 #!/usr/bin/env node
+import type { RequestListener } from "node:http";
 import { resolve } from "node:path";
 import { dataFolderOf, sleep } from "@coterie/host";
 import { createRaft, recoverQuorum } from "@coterie/raft";
-import { linkOptions, readTlsFiles, runServer, type ServerProcess } from "@coterie/server-shell/internal";
+import {
+  type ConsoleGuard,
+  guardConsole,
+  linkOptions,
+  readTlsFiles,
+  refuseConsole,
+  runServer,
+  type ServerProcess,
+} from "@coterie/server-shell/internal";
 import { createBroker } from "../create-broker.ts";
 import { type Management, serveManagement } from "../management/listener.ts";
 import type { Broker, BrokerHandle } from "../node/broker.ts";
@@ -11,7 +20,7 @@ import type { TlsOptions } from "../options.ts";
 import { loadDefinitions, readDefinitions } from "./definitions.ts";
 import { type Flags, parseFlags, usage } from "./flags.ts";
 import { consoleOf, queuePages } from "./page.ts";
-import { configuredUsers, warnOfGuest } from "./users.ts";
+import { configuredUsers, hasLogins, setsLogins, warnOfGuest } from "./users.ts";
 import { checkVariables } from "./variables.ts";
 
 /** A single node may have got others since, and then lost its disk. They reconnect within this time, and it joins them. */
@@ -54,6 +63,15 @@ async function main(args: readonly string[], { warn, start }: ServerProcess): Pr
     ...(messageBytesMax !== undefined && { messageBytesMax }),
     mqtt: mqttPort === undefined ? null : { port: mqttPort },
   };
+  const guard: ConsoleGuard = {
+    flag: [consolePort !== undefined && "--console", httpPort !== undefined && "--http"]
+      .filter(Boolean)
+      .join(" and "),
+    isInsecure: flags.insecureConsole,
+  };
+  if (guard.flag !== "" && setsLogins(flags, settings.users, definitions)) refuseConsole(guard);
+  const guarded = (pages: RequestListener): RequestListener =>
+    guardConsole(pages, guard, () => hasLogins(broker as Server));
   let broker!: BrokerHandle;
   const lines: string[] = [];
   await start({ id, listen, directory: flags.data, peers, transport }, async (node) => {
@@ -62,9 +80,9 @@ async function main(args: readonly string[], { warn, start }: ServerProcess): Pr
     lines.push(`RabbitMQ clients can connect to ${broker.address}.`);
     if (broker.mqttAddress !== undefined) lines.push(`MQTT clients can connect to ${broker.mqttAddress}.`);
     if (httpPort !== undefined)
-      lines.push(`The queues are shown at ${await node.serve(await queuePages(broker), httpPort)}`);
+      lines.push(`The queues are shown at ${await node.serve(guarded(await queuePages(broker)), httpPort)}`);
     if (consolePort !== undefined)
-      lines.push(`The console is at ${await node.serve(await consoleOf(broker), consolePort)}`);
+      lines.push(`The console is at ${await node.serve(guarded(await consoleOf(broker)), consolePort)}`);
     const management = await startManagement(broker, flags, warn);
     if (management !== undefined) lines.push(`The HTTP API is at ${node.use(management).url}`);
   });

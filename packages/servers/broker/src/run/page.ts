@@ -2,6 +2,7 @@ import type { IncomingMessage, RequestListener } from "node:http";
 import type { ConsoleOptions } from "@coterie/console";
 import { parseExactJson } from "@coterie/node-kit";
 import { FOREIGN_HOST, hasFixedHost, readBody, refusalOf } from "@coterie/node-kit/web-server";
+import { authorizeLocal } from "@coterie/server-shell/internal";
 import { decodeBody } from "@coterie/server-shell/internal/http";
 import { HttpError } from "../management/http-error.ts";
 import type { Broker, MessageReport } from "../node/broker.ts";
@@ -17,17 +18,20 @@ const messagesMax = 100;
 
 const refusal = (status: number, text: string): HttpError => new HttpError(status, "", text);
 
-export async function consoleOf(broker: Broker, options: ConsoleOptions = {}): Promise<RequestListener> {
+export async function consoleOf(
+  broker: Broker,
+  authorize: ConsoleOptions["authorize"] = authorizeLocal,
+): Promise<RequestListener> {
   const { createConsole } = await import("@coterie/console");
-  return createConsole({ title: "Broker", panels: brokerPanels(broker), ...options });
+  return createConsole({ title: "Broker", panels: brokerPanels(broker), authorize });
 }
 
 /** Serves the console, which opens with the queues, and routes for scripts and for Prometheus. */
 export async function queuePages(broker: Broker): Promise<RequestListener> {
   // The other routes give the same rights to the same callers, including a proxy.
-  const pages = await consoleOf(broker, {
-    authorize: (request) => (hasFixedHost(request as IncomingMessage) ? "write" : undefined),
-  });
+  const pages = await consoleOf(broker, (request) =>
+    hasFixedHost(request as IncomingMessage) ? "write" : undefined,
+  );
   return async (request, response) => {
     if (request.url === "/") request.url = "/?panel=Broker+queues";
     if (request.url?.startsWith("/?") && !refusalOf(request)) return pages(request, response);

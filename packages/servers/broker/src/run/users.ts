@@ -2,6 +2,7 @@ import { folderOwner } from "@coterie/host";
 import { takeFolder } from "@coterie/host/internal";
 import { fileDisk, openAtomicFile } from "@coterie/storage";
 import type { BrokerAdmin } from "../node/access/admin-types.ts";
+import type { Server } from "../node/server.ts";
 import { type Flags, usersOf } from "./flags.ts";
 import { readText } from "./text-file.ts";
 
@@ -39,6 +40,19 @@ export async function configuredUsers(flags: Flags, definitions: unknown): Promi
     hasNoGuest = true;
   }
   return hasUsers || hasNoGuest ? { ...listed, ...users } : { guest: "guest" };
+}
+
+/** Whether the settings give the broker other logins than the default one. */
+export function setsLogins({ clientCa }: Flags, users: Flags["users"], definitions: unknown): boolean {
+  const hasOnlyGuest = Object.keys(users).length === 1 && users.guest === "guest";
+  return !hasOnlyGuest || clientCa !== undefined || definesUsers(definitions);
+}
+
+/** Whether the broker now has other logins than the default one, with which every user of the machine is an administrator. */
+export function hasLogins({ admin, logins }: Server): boolean {
+  const guest = logins.check({ user: "guest", password: "guest", isLocal: true });
+  const [first, ...others] = admin.users();
+  return guest === undefined || others.length > 0 || !first?.tags.includes("administrator");
 }
 
 /** Warns if the default user is still there after `--definitions` were imported. */

@@ -1,9 +1,9 @@
-import { execFile } from "node:child_process";
+import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { createServer, request } from "node:http";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { temporaryFolder } from "@coterie/test-support";
+import { temporaryFolder, until } from "@coterie/test-support";
 import test from "ava";
 import { queuePages } from "../../src/run/page.ts";
 import { Brokers, Client } from "../support/brokers.ts";
@@ -99,3 +99,42 @@ test.serial("the command line names the invalid option [slow]", async (t) => {
   });
   t.is(error?.stdout, "");
 });
+
+test.serial(
+  "a broker with logins has --console and --http only with --insecure-console [slow]",
+  async (t) => {
+    /** Resolves with the output of a broker, once it has started or ended. */
+    const start = async (...flags: string[]): Promise<string> => {
+      const program = join(import.meta.dirname, "../../src/run/main.ts");
+      const usual = ["--data", temporaryFolder(t), "--port", "0", "--management", "0"];
+      const child = spawn(process.execPath, ["--conditions=@coterie/source", program, ...usual, ...flags]);
+      const closed = once(child, "close");
+      t.teardown(() => child.kill("SIGKILL") && closed);
+      let output = "";
+      for (const stream of [child.stdout, child.stderr]) stream.on("data", (text) => (output += text));
+      await until(() => /The data is in|--insecure-console/.test(output));
+      return output;
+    };
+    const urlsIn = (output: string): string[] => output.match(/http:\S+/g)!;
+    const statuses = (output: string): Promise<number[]> => {
+      const [routes, pages] = urlsIn(output);
+      return Promise.all([`${routes}queues`, routes!, pages!].map(async (url) => (await fetch(url)).status));
+    };
+    const [user, both] = [
+      ["--user", "ada:6f1c9d2b7e4a"],
+      ["--http", "0", "--console", "0"],
+    ];
+    for (const flag of ["--console", "--http"])
+      t.regex(await start(...user, flag, "0"), new RegExp(`Remove ${flag}, or accept that`));
+    t.deepEqual(await statuses(await start(...user, ...both, "--insecure-console")), [200, 200, 200]);
+
+    const output = await start(...both);
+    t.deepEqual(await statuses(output), [200, 200, 200]);
+    await fetch(new URL("/api/users/ada", urlsIn(output)[2]), {
+      method: "PUT",
+      headers: { authorization: `Basic ${btoa("guest:guest")}` },
+      body: JSON.stringify({ password: "6f1c9d2b7e4a", tags: "" }),
+    });
+    t.deepEqual(await statuses(output), [403, 403, 403]);
+  },
+);

@@ -4,7 +4,7 @@ const words = (text: string): ReadonlySet<string> => new Set(text.trim().split(/
 
 /** Flags that need no value. */
 export const switches: ReadonlySet<string> = words(`
-  help insecure client-cert-auth peer-client-cert-auth auto-tls peer-auto-tls enable-grpc-gateway enable-v2
+  help insecure insecure-console client-cert-auth peer-client-cert-auth auto-tls peer-auto-tls enable-grpc-gateway enable-v2
   force-new-cluster initial-election-tick-advance memory-mlock socket-reuse-port socket-reuse-address pre-vote
   strict-reconfig-check enable-pprof enable-log-rotation enable-distributed-tracing initial-corrupt-check debug
   compact-hash-check-enabled enable-lease-checkpoint enable-lease-checkpoint-persist unsafe-no-fsync
@@ -13,7 +13,7 @@ export const switches: ReadonlySet<string> = words(`
 
 /** Flags that etcd does not have. */
 export const own: ReadonlySet<string> = words(
-  "port address data id members insecure secret-file initial-snapshot bump-revision root-password console",
+  "port address data id members insecure secret-file initial-snapshot bump-revision root-password console insecure-console",
 );
 
 export const followed: ReadonlySet<string> = words(`

@@ -7,7 +7,7 @@ import { type Port, portsOf, type TlsFiles, tlsOf } from "./client-flags.ts";
 import type { Restore } from "./first-start.ts";
 import { refused, withoutEffect } from "./flag-table.ts";
 import { FlagValues, type Variables } from "./flag-values.ts";
-import { type PeerConfiguration, peersOf } from "./peer-flags.ts";
+import { defaultAdvice, type PeerConfiguration, peersOf } from "./peer-flags.ts";
 import { refuseClusterVariables, settingNotices } from "./setting-notices.ts";
 
 /** The configuration of a server. It comes from this command's own flags or from etcd's flags. */
@@ -24,6 +24,7 @@ export interface Configuration extends PeerConfiguration {
   readonly restore: Restore | undefined;
   readonly rootPassword: string | undefined;
   readonly consolePort: number | undefined;
+  readonly insecureConsole: boolean;
   /** What the operator should know about the flags. */
   readonly notices: readonly string[];
 }
@@ -90,9 +91,10 @@ export function configurationOf(
     restore: file === undefined || peers.joins ? undefined : { file, bump },
     rootPassword: flags.text("root-password"),
     consolePort: flags.integer("console", 0, 65_535),
+    insecureConsole: flags.isOn("insecure-console") ?? false,
     notices: [
       ...(unused.length > 0 ? [`These flags have no effect on this server: --${unused.join(", --")}.`] : []),
-      ...(peers.closedAdvice
+      ...(peers.closedAdvice && peers.closedAdvice !== defaultAdvice
         ? [`This server admits no other members. Before you add one: ${peers.closedAdvice}`]
         : []),
       ...settingNotices(flags, variables),

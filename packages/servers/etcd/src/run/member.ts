@@ -3,14 +3,18 @@ import { join } from "node:path";
 import { folderOwner, type HostOptions, keysFromSecretFile } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
 import {
+  authorizeLocal,
+  closedKeys,
+  guardConsole,
   type NodeOptions,
   type RunningNode,
   readTlsFiles,
+  refuseConsole,
   type ServerProcess,
 } from "@coterie/server-shell/internal";
 import { createStore, type Store, type StoreOptions } from "@coterie/store";
-import { stateLimits } from "@coterie/store/internal/face";
-import { generateKeys } from "@coterie/transport";
+import { apiOf, stateLimits } from "@coterie/store/internal/face";
+import { readShared } from "../access/shared-state.ts";
 import { EtcdOptionError } from "../errors.ts";
 import type { TlsOptions } from "../options.ts";
 import { etcdPanels } from "../panels.ts";
@@ -38,6 +42,9 @@ export async function startMember(
   start: ServerProcess["start"],
 ): Promise<Member> {
   const { data, advertise, peerUrls, name, closedAdvice, server, consolePort } = configuration;
+  const guard = { flag: "--console", isInsecure: configuration.insecureConsole };
+  if (consolePort !== undefined && (configuration.rootPassword || configuration.tls?.clientCa))
+    refuseConsole(guard);
   const tls = configuration.tls ? await readTls(configuration.tls) : null;
   const [first, ...listeners] = configuration.ports.map(({ isSecure, ...port }) => ({
     ...port,
@@ -74,10 +81,17 @@ export async function startMember(
     member = { address };
     if (consolePort === undefined) return;
     const { createConsole } = await import("@coterie/console");
-    const pages = createConsole({ title: "etcd", panels: etcdPanels(store) });
-    member = { address, consoleUrl: await node.serve(pages, consolePort) };
+    const pages = createConsole({ title: "etcd", panels: etcdPanels(store), authorize: authorizeLocal });
+    const guarded = guardConsole(pages, guard, () => mayHaveLogins(store));
+    member = { address, consoleUrl: await node.serve(guarded, consolePort) };
   });
   return member!;
+}
+
+/** An import brings its users after its keys. */
+function mayHaveLogins(store: Store): boolean {
+  const { accounts, importer } = readShared(apiOf(store).kept.text);
+  return accounts.isEnabled || importer !== undefined;
 }
 
 async function hostOptions(configuration: Configuration): Promise<HostOptions> {
@@ -95,11 +109,8 @@ async function hostOptions(configuration: Configuration): Promise<HostOptions> {
   // As in etcd, a member joins without the cluster's token. Its folder then has the host's default name.
   const isNameless = (joins || hasJoined) && (cluster ?? "coterie") === "coterie";
   const shared = { id, directory: data, isNameless, ...(cluster && { cluster }) };
-  if (configuration.closedAdvice !== undefined) {
-    // No other process has these keys.
-    const security = { ...generateKeys(), peers: new Map() };
-    return { ...shared, listen: "tcp://127.0.0.1:*", transport: { security } };
-  }
+  if (configuration.closedAdvice !== undefined)
+    return { ...shared, listen: "tcp://127.0.0.1:*", transport: { security: closedKeys() } };
   const announced = peerUrls[0]?.replace(/^\w+:\/\//, "");
   const listen = configuration.listen ?? members.get(configuration.id) ?? "127.0.0.1:*";
   const everywhere = /^(0\.0\.0\.0|\[::\]):/;

@@ -26,6 +26,8 @@ export interface PeerConfiguration {
 const everyInterface = /^(0\.0\.0\.0|\[::\]):/;
 const loopback = /^(127\.[\d.]+|localhost|\[::1\]):/;
 const secretAdvice = "give every member the same --secret-file, a file with a long random text";
+/** For a single server whose flags say nothing about other members. */
+export const defaultAdvice: string = `Restart this server with --listen-peer-urls, and ${secretAdvice}.`;
 
 function membersOf(
   flags: FlagValues,
@@ -123,6 +125,7 @@ function securityAdvice(
   else if (isChosen) return undefined;
   else if (urls.some((url) => url.startsWith("https:")))
     advice = `To encrypt the links between members, ${secretAdvice}.`;
+  else if (listen === undefined && isAlone) return defaultAdvice;
   else if (listen === undefined || loopback.test(listen)) return undefined;
   else
     advice = `Other machines can reach ${listen}: ${secretAdvice}. On a trusted network, --insecure does without.`;

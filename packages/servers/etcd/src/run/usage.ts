@@ -8,6 +8,7 @@ between servers with a secret that all of them have. --insecure turns off encryp
 --cert-file and --key-file encrypt client connections; --trusted-ca-file requires client certificates.
 --initial-snapshot FILE fills a new cluster from a snapshot of etcd or of this server.
 --console PORT serves pages with keys, leases and members on 127.0.0.1. They need no login, and can delete keys.
+So a server with logins refuses them, unless you add --insecure-console.
 
 These flags of etcd work too, also as environment variables such as ETCD_NAME, and in a --config-file:
   --name --data-dir --listen-client-urls --listen-client-http-urls --advertise-client-urls --listen-metrics-urls

@@ -24,7 +24,8 @@ ZooKeeper, unless the file or --address names an address.
 --protocol      how the servers replicate; it must be the same on all servers, and cannot be changed later
 --admin-port    serves ZooKeeper's commands as JSON, and the probes /livez and /readyz
 --metrics-port  serves /metrics for Prometheus
---console       serves pages with the nodes and sessions on 127.0.0.1; they ignore ACLs
+--console       serves pages with the nodes and sessions on 127.0.0.1; a server with logins or ACLs refuses them,
+                unless --insecure-console lets every user of the machine bypass those
 --jaas          ZooKeeper's file with the users for SASL
 --import        first imports the tree of a running ZooKeeper; --auth names users who may read all of it`;
 
@@ -44,6 +45,7 @@ const options = {
   "admin-port": text,
   "metrics-port": text,
   console: text,
+  "insecure-console": { type: "boolean" },
   jaas: text,
   protocol: text,
   import: text,
@@ -58,6 +60,7 @@ export interface Flags {
   readonly adminPort: number | undefined;
   readonly metricsPort: number | undefined;
   readonly consolePort: number | undefined;
+  readonly insecureConsole: boolean;
   readonly address: string | undefined;
   readonly data: string | undefined;
   readonly id: string | undefined;
@@ -105,6 +108,7 @@ export function parseFlags(args: readonly string[]): Flags | null {
     adminPort: portOf("--admin-port", values["admin-port"]),
     metricsPort: portOf("--metrics-port", values["metrics-port"]),
     consolePort: portOf("--console", values.console),
+    insecureConsole: values["insecure-console"] ?? false,
     address: values.address || undefined,
     data: values.data,
     id: values.id,

@@ -4,14 +4,22 @@ import * as module from "node:module";
 import { hostname } from "node:os";
 import { join, resolve } from "node:path";
 import * as raft from "@coterie/raft";
-import { linkOptions, runServer, type ServerProcess } from "@coterie/server-shell/internal";
+import {
+  authorizeLocal,
+  guardConsole,
+  linkOptions,
+  refuseConsole,
+  runServer,
+  type ServerProcess,
+} from "@coterie/server-shell/internal";
 import * as zab from "@coterie/zab";
 import { ZooKeeperOptionError } from "../errors.ts";
 import { createZooKeeper } from "../node/create-zookeeper.ts";
-import type { ZooKeeper } from "../node/server.ts";
+import type { Server, ZooKeeper } from "../node/server.ts";
 import { settingsOf } from "../options.ts";
 import { zooKeeperPanels } from "../panels.ts";
 import { parseFlags, usage } from "./flags.ts";
+import { hasAcls, hasLogins } from "./logins.ts";
 import { withObservers } from "./observers.ts";
 import { planOf } from "./plan.ts";
 
@@ -39,7 +47,9 @@ async function main(args: readonly string[], { warn, start }: ServerProcess): Pr
   const options = { ...plan.options, ...protocols[flags.protocol] };
   // Checks the options before the folder is created.
   settingsOf(options);
-  const transport = await linkOptions({ ...flags, advertise });
+  const guard = { flag: "--console", isInsecure: flags.insecureConsole };
+  if (flags.consolePort !== undefined && hasLogins(options)) refuseConsole(guard);
+  const transport = await linkOptions({ ...flags, listen, advertise });
   let server!: ZooKeeper;
   const node = await start({ id, listen, directory: data, peers, transport }, async (node) => {
     const open = node.logs(options.log);
@@ -54,8 +64,13 @@ async function main(args: readonly string[], { warn, start }: ServerProcess): Pr
   if (server.prometheusAddress) console.log(`Metrics are at http://${server.prometheusAddress}/metrics`);
   if (flags.consolePort !== undefined) {
     const { createConsole } = await import("@coterie/console");
-    const pages = createConsole({ title: "ZooKeeper", panels: zooKeeperPanels(server) });
-    console.log(`The console is at ${await node.serve(pages, flags.consolePort)}`);
+    const pages = createConsole({
+      title: "ZooKeeper",
+      panels: zooKeeperPanels(server),
+      authorize: authorizeLocal,
+    });
+    const guarded = guardConsole(pages, guard, () => hasAcls(server as Server));
+    console.log(`The console is at ${await node.serve(guarded, flags.consolePort)}`);
   }
   console.log(`The data is in ${resolve(data)}`);
   // Saves compiled code for a faster next start.
