@@ -14,7 +14,8 @@ x-image: &image
 
 x-node: &node
   <<: *image
-  command: [node]
+  # HTTP has no login, so the ports below are published only on loopback.
+  command: [node, --insecure-http]
   restart: unless-stopped
   # Longer than a node needs to hand over its leadership and to stop.
   stop_grace_period: 20s

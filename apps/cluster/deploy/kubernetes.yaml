@@ -101,6 +101,7 @@ spec:
             - --directory=/data/node
             - --keys=/keys
             - --http=0.0.0.0:7101
+            - --insecure-http
             - --listen=tcp://$(POD_IP):7201
             - --peers=coterie-0,coterie-1,coterie-2,coterie-3,coterie-4
             - --seeds=dns://coterie-nodes:7201

@@ -45,8 +45,11 @@ test("compose.yaml starts nodes that find each other, at the command line's defa
   t.deepEqual(keys.command.slice(1, 1 + ids.length), ids);
   const published: string[] = [];
   for (const [id, { command, environment, ports, volumes, healthcheck }] of Object.entries<Part>(nodes)) {
-    t.deepEqual(command, ["node"]);
-    const settings = settingsOf(Object.entries<string>(environment), (option) => option.envVar);
+    t.deepEqual(command, ["node", "--insecure-http"]);
+    const settings = settingsOf(
+      [...Object.entries<string>(environment), [command[1], "true"]],
+      (option) => option.envVar ?? option.long,
+    );
     t.like(settings, { id, voters: ids, advertise: `tcp://${id}:7201` });
     for (const seed of settings.seeds) t.true(ids.includes(new URL(seed).hostname), seed);
     const [host, port, inside] = ports[0].split(":");
@@ -71,11 +74,11 @@ test("kubernetes.yaml starts pods that find each other through their service", a
   const [command, ...options] = container.args as string[];
   t.is(command, "node");
   const given = options.map((option): [string, string] => {
-    const [flag, value] = option
+    const [flag, value = "true"] = option
       .replace("$(POD_NAME)", pods[0]!)
       .replace("$(POD_IP)", "10.0.0.1")
       .split(/=(.*)/);
-    return [flag!, value!];
+    return [flag!, value];
   });
   const settings: NodeSettings = settingsOf(given, (option) => option.long);
   t.deepEqual(settings.voters, pods);

@@ -35,6 +35,7 @@ export function nodeCommands(program: Command, extension: ExtensionOptions): voi
     )
     .option("--keys <folder>", "this node's keys, made by keygen: only nodes with trusted keys may connect")
     .option("--insecure", "allow other machines to connect without keys")
+    .option("--insecure-http", "serve HTTP to other machines, although it has no login")
     .addOption(socketsOption("the sockets for the links to other nodes, which may use the other kind"))
     .addOption(consensusOption())
     .addOption(groupsOption())

@@ -1,4 +1,5 @@
 import { isSeed } from "@coterie/gossip";
+import { isLoopback } from "@coterie/node-kit/web-server";
 import { type Endpoint, parseEndpoint, SettingsError } from "@coterie/server/internal";
 import { isNodeId, type NodeId } from "@coterie/transport";
 import { type ConsensusName, consensusNames } from "../consensus.ts";
@@ -46,6 +47,7 @@ export interface NodeFlags {
   readonly listen?: string;
   readonly advertise?: string;
   readonly insecure?: boolean;
+  readonly insecureHttp?: boolean;
   readonly join?: string | boolean;
   readonly seeds?: string;
   readonly keys?: string;
@@ -178,6 +180,10 @@ export function parseSettings(flags: NodeFlags): NodeSettings {
     );
   const own = parseOwnAddress(id, flags, peers.get(id));
   const http = parseEndpoint("http", flags.http);
+  if (!isLoopback(http.host) && !flags.insecureHttp)
+    throw new SettingsError(
+      `--http: the API has no login, so anyone who reaches ${flags.http} could read and change all data; use 127.0.0.1, or accept that with --insecure-http`,
+    );
   const consensus = parseConsensus(flags.consensus ?? "raft");
   const groups = parseGroups(flags.groups ?? 1);
   const { locks = true } = flags;

@@ -84,6 +84,7 @@ const bad: [name: string, change: Partial<NodeFlags>, message: RegExp][] = [
   ["a name with a slash", { id: "../n1" }, /--id "\.\.\/n1"/],
   ["an empty cluster name", { cluster: "" }, /--cluster ""/],
   ["a port out of range", { http: "127.0.0.1:70000" }, /--http/],
+  ["HTTP for other machines", { http: "0.0.0.0:7101" }, /no login.*--insecure-http/],
   ["no port", { http: "localhost" }, /--http/],
   ["an address with too many colons", { http: "::1:80" }, /--http/],
 ];
