@@ -448,7 +448,8 @@ test.serial("a node of a cluster and its client close, and leave nothing behind 
     await using node = await openCluster({ directory, listen });
     await using server = createServer().on("upgrade", node.upgrade);
     await once(server.listen(0, "127.0.0.1"), "listening");
-    await using client = await openCluster({ url: `http://127.0.0.1:${server.address().port}` });
+    const { token } = await node.tokens.create({ scopes: ["all"] });
+    await using client = await openCluster({ url: `http://127.0.0.1:${server.address().port}`, token });
     for (const handle of [client, node]) {
       const [tasks, store, queues] = [await handle.tasks(), await handle.store(), await handle.queues()];
       const calls = {

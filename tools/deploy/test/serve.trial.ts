@@ -123,7 +123,7 @@ test.runIf(process.platform === "linux")(
     };
     await welcome("ada");
     const hasClients = async (i) =>
-      /^coterie_gateway_clients [1-9]/m.test(await (await fetch(urlOf(i, "/metrics"))).text());
+      /^coterie_gateway_clients [1-9]/m.test(await (await fetch(urlOf(i, "/metrics"), { headers })).text());
     const busy = (await Promise.all([1, 2, 3].map(hasClients))).indexOf(true) + 1;
     running[`node${busy}`].kill("SIGKILL");
     await welcome("grace");

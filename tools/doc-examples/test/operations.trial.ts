@@ -30,9 +30,10 @@ test.skipIf(process.platform === "win32")(
     await Promise.all(nodes.map((node) => node.close()));
 
     const port = await freePort();
-    const get = (path) => fetch(`http://127.0.0.1:${port}${path}`).catch(() => undefined);
+    const get = (path, headers) =>
+      fetch(`http://127.0.0.1:${port}${path}`, { headers }).catch(() => undefined);
     async function serve(path, inspect) {
-      const env = { ...process.env, HOST: "127.0.0.1", PORT: String(port) };
+      const env = { ...process.env, HOST: "127.0.0.1", PORT: String(port), METRICS_TOKEN: "scraper" };
       const child = spawn(process.execPath, ["server.js"], { cwd, env, stdio: "ignore" });
       const exit = once(child, "exit");
       t.teardown(() => child.kill("SIGKILL"));
@@ -55,7 +56,11 @@ test.skipIf(process.platform === "win32")(
     await serve("/livez", async () => t.is((await get("/readyz")).status, 503));
     t.regex(await recover("--accept-loss"), /queues .* recovered/);
     await serve("/readyz", async () => {
-      t.regex(await (await get("/metrics")).text(), /^coterie_cluster_ready /m);
+      t.is((await get("/metrics")).status, 404);
+      t.regex(
+        await (await get("/metrics", { authorization: "Bearer scraper" })).text(),
+        /^coterie_cluster_ready /m,
+      );
     });
   },
 );

@@ -90,6 +90,7 @@ async function startPrometheus(folder) {
   const scrapes = [...targets].map(([name, target]) => ({
     job_name: name,
     static_configs: [{ targets: [target] }],
+    ...(name === "serve" && { authorization: { credentials: token } }),
     ...(name === "broker" && { basic_auth: { username: "guest", password: "guest" } }),
   }));
   const global = { scrape_interval: "1s", evaluation_interval: "1s" };
@@ -151,7 +152,7 @@ if (isInstalled) {
 
 test("promtool accepts the metrics of each kind of node, apart from names that must stay", async (t) => {
   for (const [name, target] of targets) {
-    const headers = name === "broker" ? { authorization: `Basic ${btoa("guest:guest")}` } : {};
+    const headers = { authorization: name === "broker" ? `Basic ${btoa("guest:guest")}` : `Bearer ${token}` };
     const input = await (await fetch(`http://${target}/metrics`, { headers })).text();
     const { stdout, stderr } = spawnSync("promtool", ["check", "metrics"], { input, encoding: "utf8" });
     const isOldName = (line) =>

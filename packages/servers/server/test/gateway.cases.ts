@@ -33,7 +33,7 @@ test.serial(
     };
     const inputs = [];
     await (await cluster.tasks()).work("echo", ({ input }) => inputs.push(input) && input);
-    process.env.COTERIE_TOKEN = "";
+    process.env.COTERIE_TOKEN = (await cluster.tokens.create({ name: "first", scopes: ["all"] })).token;
     t.is(await coterie("jobs", "add", "echo", '{"a":1}', "--wait"), '{"a":1}');
     t.deepEqual([inputs, losses < 0, process.exitCode], [[{ a: 1 }], true, undefined]);
     const id = await coterie("jobs", "add", "echo", "--delay", "1h", "--id", "later");
@@ -53,7 +53,8 @@ test.serial(
     );
     await t.throwsAsync(coterie("jobs", "add", "echo", "text"), { message: /not JSON/ });
     process.env.COTERIE_TOKEN = await coterie("tokens", "create", "admin", "--scope", "all", "--ttl", "2h");
-    const [{ createdAt, expiresAt }] = JSON.parse(await coterie("tokens", "list", "--json"));
+    const listed = JSON.parse(await coterie("tokens", "list", "--json"));
+    const { createdAt, expiresAt } = listed.find(({ name }) => name === "admin");
     t.is(expiresAt - createdAt, 7_200_000);
     await coterie("tokens", "revoke", "admin");
     await t.throwsAsync(coterie("tokens", "list"), { message: /revoked/ });

@@ -16,11 +16,12 @@ test.serial("a lock through a gateway belongs to the command, and not to the nod
   const coordination = await cluster.coordination();
   const [held, interrupt] = [Promise.withResolvers(), new AbortController()];
   const nodes = [`http://127.0.0.1:${server.address().port}/coterie/v1`];
-  const options = { nodes, command: [], say: held.resolve, signal: interrupt.signal };
+  const { token } = await cluster.tokens.create({ name: "deploy", scopes: ["all"] });
+  const options = { nodes, token, command: [], say: held.resolve, signal: interrupt.signal };
   const locking = lock("x", options);
   await held.promise;
   const { holder } = await t.throwsAsync(lock("x", { ...options, now: true }));
-  t.regex(holder, /^anonymous\./);
+  t.regex(holder, /^deploy\./);
   interrupt.abort();
   t.is(await locking, 0);
   t.deepEqual((await coordination.locks()).locks, []);

@@ -242,7 +242,9 @@ test.serial(
       attention.map(({ kind }) => kind),
       ["failed-jobs", "failed-runs", "paused"],
     );
-    const page = await (await fetch(await listen(t, createConsole(cluster)))).text();
+    const page = await (
+      await fetch(await listen(t, createConsole(cluster, { authorize: () => "read" })))
+    ).text();
     for (const { kind, name, text } of attention) {
       t.true(page.replaceAll(/&(quot|#34);/g, '"').includes(text), text);
       t.true(cluster.prometheus().includes(`coterie_problem{kind="${kind}",name="${name}"`));

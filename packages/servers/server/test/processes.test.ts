@@ -32,7 +32,11 @@ async function listen(t, listener) {
 
 onUnix("a backup streams into pipes, and fails if their reader ends [slow]", async (t) => {
   await using cluster = await openCluster({ inMemory: true });
-  const [folder, variables] = [temporaryFolder(t), await listen(t, cluster.handle)];
+  const { token } = await cluster.tokens.create({ scopes: ["all"] });
+  const [folder, variables] = [
+    temporaryFolder(t),
+    { ...(await listen(t, cluster.handle)), COTERIE_TOKEN: token },
+  ];
   for (const [line, expected] of [
     [`${server} backup - | ${server} verify-backup -`, /^- has a backup/m],
     [
@@ -93,6 +97,7 @@ onUnix(
       t.is(await run.code, 1);
       t.regex(run.output, /reaches no majority/);
     }
+    t.is((await get("/metrics", {})).status, 401);
     t.is((await get("/console", {})).status, 401, "a browser asks for a token");
     const refused = await Promise.all([
       ...["/coterie/v1/status", "/console"].map((path) => get(path, revoked)),
@@ -101,5 +106,45 @@ onUnix(
       ),
     ]);
     for (const { status, url } of refused) t.is(status, 503, url);
+  },
+);
+
+onUnix(
+  "serve goes without a token only on loopback, and only until the cluster has one [slow]",
+  async (t) => {
+    const paths = ["/metrics", "/console", "/console/kv/a", "/coterie/v1/kv/a"];
+    const start = async (host, variables) => {
+      const port = await freePort();
+      const url = `http://127.0.0.1:${port}`;
+      shell(t, `exec ${server} serve --http ${host}:${port}`, temporaryFolder(t), variables);
+      await until(() =>
+        fetch(`${url}/readyz`).then(
+          ({ ok }) => ok,
+          () => false,
+        ),
+      );
+      const statuses = (headers) =>
+        Promise.all(paths.map(async (path) => (await fetch(url + path, { headers })).status));
+      return { url, statuses };
+    };
+    const [local, open] = await Promise.all([start("127.0.0.1"), start("0.0.0.0")]);
+    const refused = [401, 401, 401, 401];
+    t.deepEqual(await open.statuses(), refused);
+    await t.throwsAsync(openCluster({ url: open.url }), { code: "COTERIE_ACCESS_DENIED" });
+    t.true((await fetch(`${open.url}/livez`)).ok);
+
+    t.deepEqual(await local.statuses(), [200, 200, 404, 404]);
+    t.deepEqual(await local.statuses({ "x-forwarded-for": "192.0.2.1" }), refused);
+    await using first = await openCluster({ url: local.url });
+    await using admin = await openCluster({
+      url: local.url,
+      token: (await first.tokens.create({ scopes: ["all"] })).token,
+    });
+    const bearer = async (scope) => ({
+      authorization: `Bearer ${(await admin.tokens.create({ scopes: [scope] })).token}`,
+    });
+    t.deepEqual(await local.statuses(), refused);
+    t.deepEqual(await local.statuses(await bearer("cluster:read")), [200, 401, 401, 403]);
+    t.deepEqual(await local.statuses(await bearer("store:read")), [401, 401, 401, 404]);
   },
 );

@@ -31,7 +31,9 @@ export async function run(bench: Bench): Promise<void> {
     await using server = createServer().on("upgrade", (...upgrade) => node.upgrade(...upgrade));
     await once(server.listen(0, "127.0.0.1"), "listening");
     const COTERIE_URL = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-    const addJob = (): Promise<number> => timeOf([join(import.meta.dirname, "add-job.mjs")], { COTERIE_URL });
+    const { token: COTERIE_TOKEN } = await node.tokens.create({ scopes: ["all"] });
+    const addJob = (): Promise<number> =>
+      timeOf([join(import.meta.dirname, "add-job.mjs")], { COTERIE_URL, COTERIE_TOKEN });
     await addJob();
     await bench.compare({
       case: "connect, add a job and exit, beyond an empty script",

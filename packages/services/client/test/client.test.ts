@@ -43,6 +43,7 @@ test("connect never starts a node, and says what is missing", async (t) => {
 
 test("the built package uses every service, and its script ends by itself [slow]", async (t) => {
   await using node = await openCluster({ inMemory: true, log: () => {} });
+  const { token: COTERIE_TOKEN } = await node.tokens.create({ scopes: ["all"] });
   await using server = createServer().on("upgrade", (...upgrade) => node.upgrade(...upgrade));
   await once(server.listen(0, "127.0.0.1"), "listening");
   const code = `import { connect, defineWorkflow, runsOf, TaskFailedError } from "@coterie/client";
@@ -59,11 +60,15 @@ test("the built package uses every service, and its script ends by itself [slow]
     await objects.get("double", "a").start(21);
     console.log((await store.get("key")).value, error instanceof TaskFailedError, await runsOf(objects).result("double", "a"));
     await client.close();`;
-  t.is(await print(code, { COTERIE_URL: `http://127.0.0.1:${server.address().port}` }), "8\nvalue true 42");
+  t.is(
+    await print(code, { COTERIE_URL: `http://127.0.0.1:${server.address().port}`, COTERIE_TOKEN }),
+    "8\nvalue true 42",
+  );
 });
 
 test("the documented test recognizes each service's timeout in the built package [slow]", async (t) => {
   await using node = await openCluster({ inMemory: true, log: () => {} });
+  const { token: COTERIE_TOKEN } = await node.tokens.create({ scopes: ["all"] });
   await using server = createServer().on("upgrade", (...upgrade) => node.upgrade(...upgrade));
   // After a plain request, the node's answers wait until the next one.
   const sockets = [];
@@ -84,5 +89,5 @@ test("the documented test recognizes each service's timeout in the built package
     await fetch(process.env.COTERIE_URL + "/release");
     console.log(ends.filter(({ reason }) => reason.name.endsWith("TimeoutError")).length);
     await client.close();`;
-  t.is(await print(code, { COTERIE_URL: `http://127.0.0.1:${server.address().port}` }), "6");
+  t.is(await print(code, { COTERIE_URL: `http://127.0.0.1:${server.address().port}`, COTERIE_TOKEN }), "6");
 });

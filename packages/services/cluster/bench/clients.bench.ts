@@ -11,6 +11,8 @@ import { parseArgs } from "node:util";
 import type { Bench } from "@coterie/bench";
 import { freePorts } from "@coterie/test-support";
 
+const token = crypto.randomUUID();
+
 export const peers: Readonly<Record<string, string>> = {};
 
 const ids = ["a", "b", "c"];
@@ -167,7 +169,10 @@ class Processes implements AsyncDisposable {
   }
 
   async start(variables: Readonly<Record<string, string>> = {}): Promise<ChildProcess> {
-    const options = { env: { ...process.env, ...variables }, execArgv: this.#execArgv };
+    const options = {
+      env: { ...process.env, COTERIE_TOKENS: token, COTERIE_TOKEN: token, ...variables },
+      execArgv: this.#execArgv,
+    };
     const child = fork(join(import.meta.dirname, "clients-process.mjs"), options);
     this.#all.push(child);
     await reply(child);

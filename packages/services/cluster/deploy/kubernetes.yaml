@@ -66,6 +66,7 @@ spec:
   template:
     metadata:
       labels: { app: coterie }
+      # Prometheus needs a token: coterie-server tokens create prometheus --scope cluster:read
       annotations:
         prometheus.io/scrape: "true"
         prometheus.io/port: "7200"

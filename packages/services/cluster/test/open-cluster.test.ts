@@ -83,7 +83,7 @@ test("nodes with the same secret find each other and form one cluster, others ar
 
 test("a node that finds another node at a peer's address logs that address [slow]", async (t) => {
   const { promise: logged, resolve: log } = Promise.withResolvers();
-  await using first = await openCluster({ id: "a", inMemory: true, log });
+  await using first = await openCluster({ id: "a", listen: "tcp://127.0.0.1:*", inMemory: true, log });
   await using second = await openCluster({ id: "b", inMemory: true, log: () => {} });
   const { address } = second.host.transport;
   first.host.transport.connect("c", address);
@@ -161,12 +161,33 @@ test("a backup in a file begins a new cluster, also with the store on disk [slow
   t.is((await (await cluster.store()).get("greeting")).value, "hello");
 });
 
+test("a node without seeds, an address or a secret admits no other node, until it gets an address [slow]", async (t) => {
+  const options = { id: "a", directory: mkdtempSync(join(tmpdir(), "cluster-")), log: () => {} };
+  const joining = ({ host }, more = {}) =>
+    openCluster({ id: "b", inMemory: true, seeds: [host.transport.address], ...more });
+  {
+    await using closed = await openCluster(options);
+    await (await closed.store()).put("salary", "private");
+    const stop = new AbortController();
+    const log = (line) => /refuses b/.test(line) && stop.abort(new Error("refused"));
+    await t.throwsAsync(joining(closed, { log, signal: stop.signal }), { message: "refused" });
+  }
+  await using open = await openCluster({ ...options, listen: "tcp://127.0.0.1:*" });
+  await using second = await joining(open);
+  t.is((await (await second.store()).get("salary")).value, "private");
+});
+
 test("a node whose voters are lost for good goes on alone after a recovery [slow]", async (t) => {
   const directory = mkdtempSync(join(tmpdir(), "cluster-"));
   await t.throwsAsync(recoverCluster({ directory }), { code: "CLUSTER_OPTION" });
   {
     const lostFolder = mkdtempSync(join(tmpdir(), "cluster-"));
-    await using first = await openCluster({ id: "a", directory: lostFolder, log: () => {} });
+    await using first = await openCluster({
+      id: "a",
+      listen: "tcp://127.0.0.1:*",
+      directory: lostFolder,
+      log: () => {},
+    });
     await (await first.store()).put("greeting", "hello");
     await using second = await openCluster({ id: "b", directory, seeds: [first.host.transport.address] });
     await second.ready();
@@ -186,7 +207,12 @@ test("a node whose voters are lost for good goes on alone after a recovery [slow
 test("two clusters that find each other keep their data, and report the refusal [slow]", async (t) => {
   const directory = mkdtempSync(join(tmpdir(), "cluster-"));
   await (await openCluster({ id: "b", directory })).close();
-  await using first = await openCluster({ id: "a", inMemory: true, log: () => {} });
+  await using first = await openCluster({
+    id: "a",
+    listen: "tcp://127.0.0.1:*",
+    inMemory: true,
+    log: () => {},
+  });
   await (await first.store()).put("greeting", "hello");
   const { promise: logged, resolve: log } = Promise.withResolvers();
   await using second = await openCluster({ directory, seeds: [first.host.transport.address], log });

@@ -6,13 +6,13 @@ const help = (name: string): string => `
 Variables:
   COTERIE_ID             this node's name; default: the one in its folder, or the host name
   COTERIE_DATA           this node's folder; default: data/coterie
-  COTERIE_LISTEN         tcp://HOST:PORT for the other nodes; default with a secret: port 7201
+  COTERIE_LISTEN         tcp://HOST:PORT for the other nodes; default: port 7201 with a secret, else closed
   COTERIE_ADVERTISE      where the other nodes reach this one, if that differs
   COTERIE_SEEDS          where to find the other nodes: tcp://HOST:PORT,... or dns://NAME:PORT
   COTERIE_FOUNDERS       the nodes that begin the cluster together; remove it after the first start
   COTERIE_SECRET         needed between machines; the same on all nodes, from: openssl rand -hex 32
   COTERIE_TOKENS         tokens besides those of "tokens create", also to replace a lost one
-  COTERIE_METRICS_TOKEN  the token for /metrics, which is open without it
+  COTERIE_METRICS_TOKEN  the token for /metrics, instead of a token with the scope cluster:read
   COTERIE_QUOTA          how much data the cluster may hold, such as 20GB
   COTERIE_BACKUP_URL     s3://BUCKET/PREFIX or a folder, for a continuous backup
   COTERIE_BACKUP_KEY     encrypts that backup, from: openssl rand -hex 32

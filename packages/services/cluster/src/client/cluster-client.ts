@@ -87,11 +87,9 @@ export class ClusterClient implements ClusterHandle {
     this.#view = view;
     this.#local = local;
     this.host = host;
-    const forward = forwardingHandler(link, this.#requests, local?.hasTokens);
+    const forward = forwardingHandler(link, this.#requests);
     this.handle = (request, response) =>
-      local?.hasTokens && request.headers.authorization === undefined
-        ? forward(request, response)
-        : (local?.handle?.handle(request, response) ?? forward(request, response));
+      local?.handle?.handle(request, response) ?? forward(request, response);
     this.tokens = remoteTokens(link, local?.hasTokens);
     this.inspector = remoteInspector(link);
     this.#link = link;

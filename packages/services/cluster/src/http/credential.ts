@@ -1,12 +1,13 @@
 import type { IncomingMessage } from "node:http";
 import { AccessDeniedError } from "@coterie/client-protocol/internal";
 import { hasFixedHost, isFromPage, isLocalRequest } from "@coterie/node-kit/web-server";
+import { fromLoopbackPort } from "@coterie/server-shell/internal";
 import { hashOf } from "../tokens/tokens.ts";
 
 export const hashIfAny = (token: string | undefined): string | undefined =>
   token === undefined ? undefined : hashOf(token);
 
-/** A request's token; undefined for a program on this machine that has sent none. Throws `AccessDeniedError`. */
+/** A request's token; undefined for a local program that has sent none to `serve` on loopback. Throws `AccessDeniedError`. */
 export function tokenOf(request: IncomingMessage): string | undefined {
   const { authorization } = request.headers;
   if (authorization !== undefined) {
@@ -14,8 +15,9 @@ export function tokenOf(request: IncomingMessage): string | undefined {
     if (token === undefined) throw new AccessDeniedError("Send the token as Authorization: Bearer TOKEN.");
     return token;
   }
-  if (isLocalRequest(request) && hasFixedHost(request) && !isFromPage(request)) return undefined;
+  if (fromLoopbackPort in request && isLocalRequest(request) && hasFixedHost(request) && !isFromPage(request))
+    return undefined;
   throw new AccessDeniedError(
-    "A client needs a token, unless it is a program that connects directly from the node's machine. Set COTERIE_TOKENS on the nodes, and COTERIE_TOKEN on the client.",
+    "A client needs a token. Set COTERIE_TOKENS on the nodes. Set COTERIE_TOKEN on the client, or send the header Authorization: Bearer TOKEN.",
   );
 }

@@ -27,7 +27,7 @@ export interface HttpHead {
   /** What follows `/coterie/v1`, with the query. */
   readonly target: string;
   readonly headers: Readonly<Partial<Record<(typeof headerNames)[number], string>>>;
-  /** Undefined for a program on this machine that has sent none. */
+  /** Undefined for a local program that has sent none to `serve` on loopback. */
   readonly token: string | undefined;
   /** The span of the server's instrumentation, or else that of the request's headers. */
   readonly trace?: TraceContext | undefined;

@@ -1,10 +1,10 @@
 import { addAbortListener } from "node:events";
-import { AccessDeniedError, type Link, RequestMemory } from "@coterie/client-protocol/internal";
+import { type Link, RequestMemory } from "@coterie/client-protocol/internal";
 import { errorText } from "@coterie/node-kit";
 import { type ApiAnswer, Problem } from "@coterie/server-shell/internal/http";
 import { requestMemoryBytes } from "../heap.ts";
 import { HttpBudget } from "./budget.ts";
-import { descriptionPath, exchange, type HttpCall, type HttpService, requestIdHeader } from "./exchange.ts";
+import { exchange, type HttpCall, type HttpService, requestIdHeader } from "./exchange.ts";
 import { type HttpHandler, httpHandler } from "./handler.ts";
 import type { OpenRequests } from "./open-requests.ts";
 import { isRepeatable, waitOf } from "./waits.ts";
@@ -14,15 +14,8 @@ const forwardMs = 150_000;
 const reconnectMs = 10_000;
 
 /** Lets a client's node answer. The node checks each request's own token, so the client's token adds no rights. */
-export function forwardingHandler(link: Link, requests: OpenRequests, needsToken = false): HttpHandler {
-  const forward = forwardTo(link);
-  const service: HttpService = async (call) => {
-    if (needsToken && call.token === undefined && call.target.split("?")[0] !== descriptionPath)
-      throw new AccessDeniedError(
-        "This cluster has tokens, so every client needs one. Set COTERIE_TOKEN, or send the header Authorization: Bearer TOKEN.",
-      );
-    return forward(call);
-  };
+export function forwardingHandler(link: Link, requests: OpenRequests): HttpHandler {
+  const service = forwardTo(link);
   return httpHandler((request, response, target) =>
     requests.add(exchange(request, response, target, requests.closing, service)),
   );

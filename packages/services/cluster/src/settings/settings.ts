@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
 import { isSeed } from "@coterie/gossip";
 import { folderOwner, type NodeId, withoutContext } from "@coterie/host";
@@ -29,8 +30,8 @@ export interface NodeOptions {
   /** The name of the cluster. `COTERIE_CLUSTER`. Default: `coterie`. */
   readonly cluster?: string;
   /**
-   * Where to listen for the other nodes. `COTERIE_LISTEN`. Default: a free loopback port, or port 7201 on all interfaces
-   * if `secret` or `certificates` is set.
+   * Where to listen for the other nodes. `COTERIE_LISTEN`. Default: port 7201 on all interfaces if `secret` or `certificates`
+   * is set. Otherwise a free loopback port, which admits other nodes only if this one has `seeds`.
    */
   readonly listen?: string;
   /** The address at which the others reach this node. `COTERIE_ADVERTISE`. Default: `listen`, or this machine's first address. */
@@ -82,6 +83,8 @@ export interface NodeSettings {
   readonly cluster: string;
   readonly listen: string;
   readonly advertise: string | undefined;
+  /** Whether the node admits no other nodes, because no setting asks for them. */
+  readonly isClosed: boolean;
   readonly seeds: readonly string[];
   readonly founders: readonly NodeId[] | undefined;
   readonly zone: string | undefined;
@@ -190,6 +193,7 @@ export function settingsOf(options: NodeOptions, env: Environment = process.env)
     cluster,
     ...addressesOf({ listen, advertise, hasSecret: Boolean(secret || certificates) }),
     seeds: checkSeeds(seeds),
+    isClosed: listen === undefined && seeds.length === 0 && !secret && !certificates,
     founders: founders && checkIds("founders", founders),
     zone: checkZone(zone),
     preferredZone: checkPreferredZone(preferredZone),
@@ -239,7 +243,7 @@ export async function settingsAtStart(
         `${id} also accepts the previous secret. Remove COTERIE_PREVIOUS_SECRET once all nodes have the new one.`,
       ),
     );
-  const secrets = secretsOf(secret, settings);
+  const secrets = settings.isClosed ? [randomBytes(32).toString("hex")] : secretsOf(secret, settings);
   const cluster = clusterNameOf(settings, owner?.cluster);
   return { ...settings, id, secret, secrets, cluster, isFirstStart, store };
 }

@@ -6,6 +6,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 import test from "ava";
 import { openCluster } from "../../src/index.ts";
 
+process.env.COTERIE_TOKEN = crypto.randomUUID();
+process.env.COTERIE_TOKENS = process.env.COTERIE_TOKEN;
+
 const cluster = await openCluster({ inMemory: true, log() {} });
 const coordination = await cluster.coordination();
 const server = createServer().on("upgrade", (...given) => cluster.upgrade(...given));

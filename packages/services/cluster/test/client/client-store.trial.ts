@@ -7,6 +7,9 @@ import { historyId } from "@coterie/store";
 import test from "ava";
 import { openCluster } from "../../src/index.ts";
 
+process.env.COTERIE_TOKEN = crypto.randomUUID();
+process.env.COTERIE_TOKENS = process.env.COTERIE_TOKEN;
+
 // The script's own timers do not keep it running, so only the client can.
 const script = `
   import { historyId } from "@coterie/store";

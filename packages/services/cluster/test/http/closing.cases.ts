@@ -5,8 +5,11 @@ import { temporaryFolder, until } from "@coterie/test-support";
 import test from "ava";
 import { openCluster } from "../../src/index.ts";
 
+const token = crypto.randomUUID();
+
 async function serve(t, options) {
-  const cluster = await openCluster({ log() {}, ...options });
+  const access = options.url ? { token } : { gateway: { tokens: token } };
+  const cluster = await openCluster({ log() {}, ...access, ...options });
   const server = createServer(cluster.handle).on("upgrade", cluster.upgrade);
   await once(server.listen(0, "127.0.0.1"), "listening");
   t.teardown(() => cluster.close({ timeoutMs: 100 }).finally(() => server.close().closeAllConnections()));
@@ -14,7 +17,10 @@ async function serve(t, options) {
   /** Resolves once the server has the request. An open request has no body yet. */
   async function begin(line, isOpen = false) {
     const [method, path] = line.split(" ");
-    const sent = request(`${url}/coterie/v1${path}`, { method });
+    const sent = request(`${url}/coterie/v1${path}`, {
+      method,
+      headers: { authorization: `Bearer ${token}` },
+    });
     const answer = once(sent, "response").then(async ([response]) => ({
       code: response.statusCode,
       connection: response.headers.connection,

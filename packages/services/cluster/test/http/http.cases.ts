@@ -7,6 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { RequestMemory } from "@coterie/client-protocol/internal";
 import { StoppedError } from "@coterie/host";
 import { defineWorkflow } from "@coterie/objects/workflows";
+import { fromLoopbackPort } from "@coterie/server-shell/internal";
 import { ManualClock, temporaryFolder, until } from "@coterie/test-support";
 import test from "ava";
 import { HttpBudget } from "../../src/http/budget.ts";
@@ -26,7 +27,10 @@ async function serve(t, cluster, before?) {
     await before?.(request);
     if (!cluster.handle(request, response)) response.writeHead(418).end();
   });
-  server.on("upgrade", (request, socket, head) => cluster.upgrade(request, socket, head));
+  server.on("upgrade", async (request, socket, head) => {
+    await before?.(request);
+    cluster.upgrade(request, socket, head);
+  });
   await once(server.listen(0, "127.0.0.1"), "listening");
   t.teardown(async () => {
     await cluster.close();
@@ -287,8 +291,23 @@ test("HTTP: a run has tags, is retried, and its stream is read from a cursor", a
   t.regex(text, /^[^{]*id: \S+\ndata: {"type":"restart"/);
 });
 
-test("HTTP: without tokens, only programs on this machine are served; bad requests get advice", async (t) => {
-  const { ask, url } = await start(t, {});
+/** What `serve` does with the requests of a port on loopback. */
+const asServe = (request) => Object.assign(request, { [fromLoopbackPort]: true });
+
+test("HTTP: an application's server needs a token, even for a local request to a cluster without tokens", async (t) => {
+  const { cluster, ask, url } = await start(t, {});
+  await (await cluster.store()).put("salary", "private");
+  for (const path of ["/kv/salary", "/status", "/backup"])
+    t.like(await ask(`GET ${path}`, undefined, { token: "" }), { status: 401, code: denied });
+  await t.throwsAsync(openCluster({ url }), { code: denied, message: /COTERIE_TOKENS/ });
+  const { token } = await cluster.tokens.create({ scopes: ["store:read"] });
+  t.is((await ask("GET /kv/salary", undefined, { token })).value, "private");
+  await using client = await openCluster({ url, token });
+  t.is((await (await client.store()).get("salary")).value, "private");
+});
+
+test("HTTP: without tokens, a loopback port serves only local programs; bad requests get advice", async (t) => {
+  const { ask, url } = await start(t, {}, asServe);
   const local = (line, body?, headers?) => ask(line, body, { token: "", ...headers });
   for (const headers of [
     { "x-forwarded-for": "192.0.2.1" },
@@ -353,7 +372,7 @@ test("HTTP: the description has exactly the routes", async (t) => {
 });
 
 test("a client on a WebSocket gets the first token, and a revocation stops a client [slow]", async (t) => {
-  const { url, cluster } = await start(t, {});
+  const { url, cluster } = await start(t, {}, asServe);
   await using anonymous = await openCluster({ url });
   const { token } = await anonymous.tokens.create({ name: "admin", scopes: ["all"] });
   await t.throwsAsync(openCluster({ url }), { code: denied });

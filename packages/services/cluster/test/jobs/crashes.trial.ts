@@ -7,6 +7,9 @@ import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { openCluster } from "../../src/index.ts";
 
+process.env.COTERIE_TOKEN = crypto.randomUUID();
+process.env.COTERIE_TOKENS = process.env.COTERIE_TOKEN;
+
 const leaseMs = Number(process.env.LEASE_MS ?? 3_000);
 
 /** A worker that starts again whenever it has died. `call` is repeated in the next process if the worker dies first. */

@@ -36,7 +36,8 @@ const roles = {
     const server = createServer().on("upgrade", node.upgrade).listen(0, "127.0.0.1");
     t.teardown(() => server.close());
     await once(server, "listening");
-    return kept(t, connect({ url: `http://127.0.0.1:${server.address().port}`, ...options }));
+    const { token } = await node.tokens.create({ scopes: ["all"] });
+    return kept(t, connect({ url: `http://127.0.0.1:${server.address().port}`, token, ...options }));
   },
 };
 

@@ -10,6 +10,9 @@ import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { openCluster } from "../../src/index.ts";
 
+process.env.COTERIE_TOKEN = crypto.randomUUID();
+process.env.COTERIE_TOKENS = process.env.COTERIE_TOKEN;
+
 /** A node that serves clients, and whose program uses no tasks. */
 async function serve(t, options) {
   const cluster = await openCluster({ log() {}, ...options });

@@ -145,7 +145,8 @@ for (const role of ["node", "client"]) {
 test.serial("a client with a URL runs a handler in a thread", async (t) => {
   await using server = createServer().on("upgrade", (...upgrade) => handles.node.upgrade(...upgrade));
   await once(server.listen(0, "127.0.0.1"), "listening");
-  await using client = await openCluster({ url: `http://127.0.0.1:${server.address().port}` });
+  const { token } = await handles.node.tokens.create({ scopes: ["all"] });
+  await using client = await openCluster({ url: `http://127.0.0.1:${server.address().port}`, token });
   const tasks = await client.tasks();
   await tasks.work("remote", url);
   t.not((await tasks.run("remote", null)).threadId, 0);

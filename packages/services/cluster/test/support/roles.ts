@@ -20,7 +20,8 @@ export async function clientOf(t, node, server = createServer()) {
   server.on("upgrade", (...request) => node.upgrade(...request));
   t.teardown(() => void server.close());
   await once(server.listen(0, "127.0.0.1"), "listening");
-  return open(t, { url: `http://127.0.0.1:${server.address().port}` });
+  const { token } = await node.tokens.create({ scopes: ["all"] });
+  return open(t, { url: `http://127.0.0.1:${server.address().port}`, token });
 }
 
 /** Each opens a handle on a cluster of its own. */

@@ -6,6 +6,9 @@ import { fileURLToPath } from "node:url";
 import test from "ava";
 import { openCluster } from "../../src/index.ts";
 
+process.env.COTERIE_TOKEN = crypto.randomUUID();
+process.env.COTERIE_TOKENS = process.env.COTERIE_TOKEN;
+
 const program = fileURLToPath(new URL("../programs/tracing-program.ts", import.meta.url));
 
 test("one trace spans a request, a job in another process, and a workflow that resumes after kill -9 [slow]", async (t) => {

@@ -108,7 +108,9 @@ const server = createServer((request, response) => node.handle(request, response
 server.on("upgrade", (...upgrade) => node.upgrade(...upgrade));
 await once(server.listen(0, "127.0.0.1"), "listening");
 const url = `http://127.0.0.1:${server.address().port}`;
-const client = await openCluster({ url });
+const { token } = await node.tokens.create({ scopes: ["all"] });
+const authorization = `Bearer ${token}`;
+const client = await openCluster({ url, token });
 const [nodeTasks, tasks, queues] = [await node.tasks(), await client.tasks(), await node.queues()];
 const nodeObjects = await node.objects(types, { idleMs: 20 });
 const objects = await client.objects(types, { runs: false });
@@ -129,7 +131,13 @@ async function bodyOf(id) {
 const remoteId = "0af7651916cd43dd8448eb211c80319c";
 const traceparent = `00-${remoteId}-b7ad6b7169203331-01`;
 const post = async (path, headers) =>
-  (await fetch(`${url}/coterie/v1${path}`, { method: "POST", headers, body: "1" })).json();
+  (
+    await fetch(`${url}/coterie/v1${path}`, {
+      method: "POST",
+      headers: { authorization, ...headers },
+      body: "1",
+    })
+  ).json();
 
 // Each test also works alone, or after the first has failed. OpenTelemetry ignores a second registration.
 test.beforeEach((t) => {
@@ -344,7 +352,7 @@ test.serial("an HTTP route continues the server's span, also through a client", 
   await once(front.listen(0, "127.0.0.1"), "listening");
   const answer = await fetch(`http://127.0.0.1:${front.address().port}/coterie/v1/jobs/pack`, {
     method: "POST",
-    headers: { traceparent },
+    headers: { authorization, traceparent },
     body: "1",
   });
   const { traceId } = await answer.json();

@@ -8,6 +8,7 @@ import { allowingForLinks, errorText, plainValue } from "@coterie/node-kit";
 import { declineUpgrade, isLocalRequest, isLoopback } from "@coterie/node-kit/web-server";
 import {
   addProcessMetrics,
+  fromLoopbackPort,
   isOwnViewRoute,
   ListenerCertificates,
   listenOn,
@@ -69,12 +70,14 @@ export async function serve(flags: ServeFlags, version: string): Promise<void> {
     clock: systemClock({ keepAlive: false }),
     warn: (text) => tell("warn", text),
   });
+  const marked = (request: IncomingMessage): IncomingMessage =>
+    isLoopback(host) ? Object.assign(request, { [fromLoopbackPort]: true }) : request;
   const server = (await serverOf(flags, certificates))
     .on("request", (request, response) =>
-      pathOf(request) === "/livez" ? answer(response, 200, "ok\n") : route(request, response),
+      pathOf(request) === "/livez" ? answer(response, 200, "ok\n") : route(marked(request), response),
     )
     .on("upgrade", (request, socket, head) => {
-      if (!cluster?.upgrade(request, socket, head)) declineUpgrade(request, socket, head);
+      if (!cluster?.upgrade(marked(request), socket, head)) declineUpgrade(request, socket, head);
     });
   const close = drainingClose(server);
   limitConnections(server, (text) => tell("warn", text));
@@ -160,11 +163,18 @@ const whileStarting: Route = (request, response) => {
     .end(JSON.stringify({ error: { code: "STORE_UNAVAILABLE", message, mayHaveHappened: false } }));
 };
 
-/** The cluster's tokens would need a majority, but metrics must also work during an outage. */
-function mayReadMetrics(request: IncomingMessage): boolean {
+const mayLackToken = (request: IncomingMessage): boolean =>
+  fromLoopbackPort in request && isLocalRequest(request);
+
+/** The check of the cluster's tokens may wait for a majority. So Prometheus has its own token, which also works on a new node. */
+async function mayReadMetrics(request: IncomingMessage, view: OwnView<ClusterHandle>): Promise<boolean> {
   const wanted = plainValue(process.env.COTERIE_METRICS_TOKEN ?? "");
   const hashOf = (text: string): Buffer => createHash("sha256").update(text).digest();
-  return wanted === "" || timingSafeEqual(hashOf(wanted), hashOf(tokenOf(request) ?? ""));
+  const token = tokenOf(request);
+  if (wanted !== "") return timingSafeEqual(hashOf(wanted), hashOf(token ?? ""));
+  if (token === undefined && !mayLackToken(request)) return false;
+  const { scopes } = await view.checkReader(token).catch(() => ({ scopes: [] }));
+  return scopes.some((scope) => /^(all|cluster:(read|write))$/.test(scope));
 }
 
 const pathOf = ({ url = "" }: IncomingMessage): string => url.split("?", 1)[0]!;
@@ -211,13 +221,13 @@ function tokenOf({ headers }: IncomingMessage): string | undefined {
   return login.slice(login.indexOf(":") + 1);
 }
 
-function routesOf({ cluster, checkReader }: OwnView<ClusterHandle>): Route {
+function routesOf(view: OwnView<ClusterHandle>): Route {
+  const { cluster, checkReader } = view;
   const authorize = async (request: IncomingMessage): Promise<Access> => {
     const token = tokenOf(request);
-    if (token === undefined && !isLocalRequest(request)) return undefined;
-    const { name, scopes, isConfirmed } = showsOwnView(request)
-      ? await checkReader(token)
-      : { ...(await cluster.tokens.check(token)), isConfirmed: true };
+    if (token === undefined && !mayLackToken(request)) return undefined;
+    const { name, scopes, isConfirmed } = await checkReader(token);
+    if (!isConfirmed && !showsOwnView(request)) throw new Error("It cannot reach a majority of the voters.");
     return scopes.includes("all") ? { user: name, may: isConfirmed ? "write" : "read" } : undefined;
   };
   const rights = new WeakMap<object, Access>();
@@ -239,6 +249,17 @@ function routesOf({ cluster, checkReader }: OwnView<ClusterHandle>): Route {
     response.setHeader("www-authenticate", 'Basic realm="Coterie"');
     answer(response, 401, "Log in with any name, and with a token that has the scope all as the password.\n");
   };
+  const showMetrics: Route = async (request, response) => {
+    if (!(await mayReadMetrics(request, view)))
+      return answer(
+        response.setHeader("www-authenticate", "Bearer"),
+        401,
+        "Set COTERIE_METRICS_TOKEN on this node, and send it as Authorization: Bearer TOKEN.\n",
+      );
+    const ofProcess = new MetricsText();
+    addProcessMetrics(ofProcess);
+    answer(response, 200, `${cluster.prometheus()}${ofProcess}`);
+  };
   // The first check also exchanges the documents.
   const readyLimitMs = (): number =>
     allowingForLinks(
@@ -256,17 +277,8 @@ function routesOf({ cluster, checkReader }: OwnView<ClusterHandle>): Route {
           () => answer(response, 200, "ok\n"),
           (error: unknown) => answer(response, 503, `${errorText(error)}\n`),
         );
-      case "/metrics": {
-        if (!mayReadMetrics(request))
-          return answer(
-            response.setHeader("www-authenticate", "Bearer"),
-            401,
-            "Send COTERIE_METRICS_TOKEN as Authorization: Bearer TOKEN.\n",
-          );
-        const ofProcess = new MetricsText();
-        addProcessMetrics(ofProcess);
-        return answer(response, 200, `${cluster.prometheus()}${ofProcess}`);
-      }
+      case "/metrics":
+        return showMetrics(request, response);
       case "/":
         return response.writeHead(302, { location: "console" }).end();
       default:
