@@ -10,6 +10,8 @@ export interface ConsoleGuard {
   readonly isInsecure: boolean;
 }
 
+const catchUpMs = 3_000;
+
 const refusal = (flag: string): string =>
   `This server restricts its clients, but the pages of ${flag} have no login, and would show all data to every user of this machine. Remove ${flag}, or accept that with --insecure-console.`;
 
@@ -18,16 +20,36 @@ export function refuseConsole({ flag, isInsecure }: ConsoleGuard): void {
   if (!isInsecure) throw new OptionError(refusal(flag));
 }
 
-/** Asks `hasLogins` for each request, because clients can add logins at any time. The server itself keeps running. */
+export interface GuardedServer {
+  /** Resolves once the server has applied all that its cluster has committed. */
+  catchUp(wait: { readonly timeoutMs: number }): Promise<unknown>;
+  hasLogins(): boolean;
+}
+
+/**
+ * Asks for logins at each request, because clients can add them at any time. The server itself keeps running. After a start, it may
+ * have applied the data but not yet the logins, so it must have caught up once.
+ */
 export function guardConsole(
   pages: RequestListener,
   { flag, isInsecure }: ConsoleGuard,
-  hasLogins: () => boolean,
+  server: GuardedServer,
 ): RequestListener {
   if (isInsecure) return pages;
-  return (request, response) => {
-    if (!hasLogins()) return pages(request, response);
-    response.writeHead(403, { "content-type": "text/plain; charset=utf-8" }).end(`${refusal(flag)}\n`);
+  let hasCaughtUp = false;
+  return async (request, response) => {
+    const refuse = (status: number, text: string): void =>
+      void response.writeHead(status, { "content-type": "text/plain; charset=utf-8" }).end(`${text}\n`);
+    try {
+      if (!hasCaughtUp) await server.catchUp({ timeoutMs: catchUpMs });
+      hasCaughtUp = true;
+    } catch {
+      return refuse(
+        503,
+        "This server has not caught up with a majority since its start, so it cannot tell whether it has logins. Start the other servers, or add --insecure-console.",
+      );
+    }
+    return server.hasLogins() ? refuse(403, refusal(flag)) : pages(request, response);
   };
 }
 

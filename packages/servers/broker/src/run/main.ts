@@ -71,7 +71,10 @@ async function main(args: readonly string[], { warn, start }: ServerProcess): Pr
   };
   if (guard.flag !== "" && setsLogins(flags, settings.users, definitions)) refuseConsole(guard);
   const guarded = (pages: RequestListener): RequestListener =>
-    guardConsole(pages, guard, () => hasLogins(broker as Server));
+    guardConsole(pages, guard, {
+      catchUp: (wait) => (broker as Server).catchUp(wait),
+      hasLogins: () => hasLogins(broker as Server),
+    });
   let broker!: BrokerHandle;
   const lines: string[] = [];
   await start({ id, listen, directory: flags.data, peers, transport }, async (node) => {

@@ -82,7 +82,10 @@ export async function startMember(
     if (consolePort === undefined) return;
     const { createConsole } = await import("@coterie/console");
     const pages = createConsole({ title: "etcd", panels: etcdPanels(store), authorize: authorizeLocal });
-    const guarded = guardConsole(pages, guard, () => mayHaveLogins(store));
+    const guarded = guardConsole(pages, guard, {
+      catchUp: (wait) => store.get("\0", wait),
+      hasLogins: () => mayHaveLogins(store),
+    });
     member = { address, consoleUrl: await node.serve(guarded, consolePort) };
   });
   return member!;

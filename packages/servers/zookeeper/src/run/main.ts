@@ -69,7 +69,10 @@ async function main(args: readonly string[], { warn, start }: ServerProcess): Pr
       panels: zooKeeperPanels(server),
       authorize: authorizeLocal,
     });
-    const guarded = guardConsole(pages, guard, () => hasAcls(server as Server));
+    const guarded = guardConsole(pages, guard, {
+      catchUp: ({ timeoutMs }) => (server as Server).catchUp(timeoutMs),
+      hasLogins: () => hasAcls(server as Server),
+    });
     console.log(`The console is at ${await node.serve(guarded, flags.consolePort)}`);
   }
   console.log(`The data is in ${resolve(data)}`);
