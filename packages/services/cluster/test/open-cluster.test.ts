@@ -84,7 +84,7 @@ test("nodes with the same secret find each other and form one cluster, others ar
 test("a node that finds another node at a peer's address logs that address [slow]", async (t) => {
   const { promise: logged, resolve: log } = Promise.withResolvers();
   await using first = await openCluster({ id: "a", listen: "tcp://127.0.0.1:*", inMemory: true, log });
-  await using second = await openCluster({ id: "b", inMemory: true, log: () => {} });
+  await using second = await openCluster({ id: "b", listen: "tcp://127.0.0.1:*", inMemory: true, log: () => {} });
   const { address } = second.host.transport;
   first.host.transport.connect("c", address);
   first.host.transport.open("test", jsonCodec()).send("c", "hello");
