@@ -56,8 +56,7 @@ export type ApiCode =
    */
   | "LOCK_LOST"
   /**
-   * Status 403. `authorize` denied the request or threw an error. Without `authorize`, the console serves only direct
-   * requests from the local machine.
+   * Status 403. `authorize` denied the request or threw an error.
    * - May have happened: no
    * - What to do: Pass a valid token with `--token` or `COTERIE_API_TOKEN`.
    */

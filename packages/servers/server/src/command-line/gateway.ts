@@ -59,7 +59,7 @@ export function gatewayCommands(program: Command): void {
       () => `
 The services are store, jobs (or queues), locks (or coordination), workflows (or objects) and cluster.
 The rights are read, write, and for jobs also add.
-A cluster without tokens serves only its own machines. Its first token must have the scope all:
+Only serve on loopback works without tokens; otherwise set COTERIE_TOKENS. The first token must have the scope all:
 
   export COTERIE_TOKEN=$(${commandName()} tokens create admin --scope all)`,
     )

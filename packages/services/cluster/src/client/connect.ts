@@ -23,8 +23,8 @@ export interface ClientOptions {
    */
   readonly url?: string | readonly string[] | undefined;
   /**
-   * The client's token, or a function that the client calls whenever it needs a new one. Without a token, only a gateway on this
-   * machine that has no tokens serves it. `COTERIE_TOKEN`, or the file that `COTERIE_TOKEN_FILE` names.
+   * The client's token, or a function that the client calls whenever it needs a new one. Without a token, only `serve` on
+   * loopback serves it, until the cluster has one. `COTERIE_TOKEN`, or the file that `COTERIE_TOKEN_FILE` names.
    */
   readonly token?:
     | string

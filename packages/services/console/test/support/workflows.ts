@@ -16,7 +16,13 @@ export const userOf = (
 
 /** A node without definitions, like `coterie serve`. `connect` opens a client of it. */
 export async function served(t: ExecutionContext, options: Parameters<typeof openCluster>[0] = {}) {
-  const node = await openCluster({ id: "a", inMemory: true, log() {}, ...options });
+  const node = await openCluster({
+    id: "a",
+    listen: "tcp://127.0.0.1:*",
+    inMemory: true,
+    log() {},
+    ...options,
+  });
   const server = createServer().on("upgrade", (request, socket, head) => node.upgrade(request, socket, head));
   await once(server.listen(0, "127.0.0.1"), "listening");
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;

@@ -108,7 +108,7 @@ test("all is well only if the runs could be checked", async (t) => {
 });
 
 test("the overview reports a node that is outdated, and one that is refused [slow]", async (t) => {
-  const { node, user } = await served(t, { version: "2", listen: "tcp://127.0.0.1:*" });
+  const { node, user } = await served(t, { version: "2" });
   const seeds = [node.host.transport.address];
   await served(t, { id: "b", version: "1", seeds });
   await shows(user, /different versions: 2, 1\. Update the outdated nodes/);
