@@ -9,4 +9,5 @@ import "./panels.cases.ts";
 import "./ports.cases.ts";
 import "./access/rights.cases.ts";
 import "./run/running.cases.ts";
+import "./run/admitting.cases.ts";
 import "./maintenance/transfer.cases.ts";
