@@ -84,7 +84,12 @@ test("nodes with the same secret find each other and form one cluster, others ar
 test("a node that finds another node at a peer's address logs that address [slow]", async (t) => {
   const { promise: logged, resolve: log } = Promise.withResolvers();
   await using first = await openCluster({ id: "a", listen: "tcp://127.0.0.1:*", inMemory: true, log });
-  await using second = await openCluster({ id: "b", listen: "tcp://127.0.0.1:*", inMemory: true, log: () => {} });
+  await using second = await openCluster({
+    id: "b",
+    listen: "tcp://127.0.0.1:*",
+    inMemory: true,
+    log: () => {},
+  });
   const { address } = second.host.transport;
   first.host.transport.connect("c", address);
   first.host.transport.open("test", jsonCodec()).send("c", "hello");
@@ -169,7 +174,7 @@ test("a node without seeds, an address or a secret admits no other node, until i
     await using closed = await openCluster(options);
     await (await closed.store()).put("salary", "private");
     const stop = new AbortController();
-    const log = (line) => /refuses b/.test(line) && stop.abort(new Error("refused"));
+    const log = (line) => /refuses b.*COTERIE_LISTEN/.test(line) && stop.abort(new Error("refused"));
     await t.throwsAsync(joining(closed, { log, signal: stop.signal }), { message: "refused" });
   }
   await using open = await openCluster({ ...options, listen: "tcp://127.0.0.1:*" });

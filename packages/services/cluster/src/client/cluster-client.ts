@@ -90,7 +90,7 @@ export class ClusterClient implements ClusterHandle {
     const forward = forwardingHandler(link, this.#requests);
     this.handle = (request, response) =>
       local?.handle?.handle(request, response) ?? forward(request, response);
-    this.tokens = remoteTokens(link, local?.hasTokens);
+    this.tokens = remoteTokens(link);
     this.inspector = remoteInspector(link);
     this.#link = link;
     this.#options = options;

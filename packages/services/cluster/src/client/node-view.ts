@@ -19,8 +19,6 @@ export interface LocalNode extends Pick<ClusterHandle, "upgrade"> {
   readonly handle: ClusterHandle | undefined;
   /** Says why this handle is a client, and how its program gets a node. */
   readonly advice: string;
-  /** Whether the settings of this handle have tokens. The process that runs the node may lack them. */
-  readonly hasTokens: boolean;
   /** Whether the node has left its cluster. */
   isRemoved: boolean;
   /** Formats a node's metrics. A client with a URL does without their descriptions. */

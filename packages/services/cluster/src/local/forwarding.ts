@@ -5,7 +5,7 @@ import { type Duplex, pipeline } from "node:stream";
 import type { ClusterHandle } from "../cluster.ts";
 import { connectLocally, type Endpoint } from "./local-socket.ts";
 
-/** The node decides by this address whether a client without a token is on its machine. */
+/** The node shows this address in its list of clients. */
 const addressHeader = "coterie-remote-address";
 const unavailable = "The node of this process is not running.";
 

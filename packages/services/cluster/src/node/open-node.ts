@@ -7,6 +7,7 @@ import { createHost, type Host, OutdatedFolderError } from "@coterie/host";
 import { PartStack, useMiddleware } from "@coterie/host/internal";
 import { errorText, openLog, refuseUnknown } from "@coterie/node-kit";
 import { consensusOptionNames } from "@coterie/raft/internal/leader";
+import { closedKeys } from "@coterie/server-shell/internal";
 import { memoryDisk } from "@coterie/storage";
 import { InsecureAddressError, keysFromSecrets } from "@coterie/transport";
 import { autoSettings, isAuto } from "../backup/restore/auto-restore.ts";
@@ -42,6 +43,8 @@ import type { NodeStartOptions } from "./start-options.ts";
 
 const secretAdvice =
   "set the option secret or COTERIE_SECRET to the same random text on all nodes, or listen on 127.0.0.1";
+const closedAdvice =
+  "A node without seeds admits other nodes only if it has COTERIE_LISTEN or COTERIE_SECRET.";
 
 /** How a node runs in its process. */
 export interface NodeMode {
@@ -106,13 +109,16 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
         heartbeatIntervalMs: 4_000,
         onRefused: ({ peer, address, reason, by }) => {
           const where = address === "" || address === peer ? "" : ` (address of ${peer}: ${address})`;
-          report(
-            by === "here" ? `${id} refuses ${peer}: ${reason}` : `${peer} refuses ${id}: ${reason}${where}`,
-          );
+          const text =
+            by === "here" ? `${id} refuses ${peer}: ${reason}` : `${peer} refuses ${id}: ${reason}${where}`;
+          const mayBeClosed =
+            secrets.length === 0 && !certificates && /handshake fails|no security/.test(reason);
+          report(mayBeClosed ? `${text}. ${closedAdvice}` : text);
         },
         ...(mode.isInThread && { sockets: "net" }),
         ...(advertise && { advertise }),
         ...(secrets.length > 0 && { security: keysFromSecrets(secrets) }),
+        ...((settings.isClosed || mode.trial) && { security: closedKeys() }),
         ...(certificates && { certificates }),
         ...(options.curve !== undefined && { curve: options.curve }),
       },

@@ -1,4 +1,3 @@
-import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
 import { isSeed } from "@coterie/gossip";
 import { folderOwner, type NodeId, withoutContext } from "@coterie/host";
@@ -243,7 +242,7 @@ export async function settingsAtStart(
         `${id} also accepts the previous secret. Remove COTERIE_PREVIOUS_SECRET once all nodes have the new one.`,
       ),
     );
-  const secrets = settings.isClosed ? [randomBytes(32).toString("hex")] : secretsOf(secret, settings);
+  const secrets = secretsOf(secret, settings);
   const cluster = clusterNameOf(settings, owner?.cluster);
   return { ...settings, id, secret, secrets, cluster, isFirstStart, store };
 }

@@ -39,10 +39,7 @@ export interface Tokens {
   create(options: TokenOptions): Promise<CreatedToken>;
   /** The tokens that are valid. */
   list(wait?: Wait): Promise<readonly TokenInfo[]>;
-  /**
-   * Describes a valid token, for a login of your own, and otherwise throws `AccessDeniedError`. A missing token is valid for as
-   * long as the cluster has had no tokens.
-   */
+  /** Describes a valid token, for a login of your own. Throws `AccessDeniedError` for any other, and for a missing one. */
   check(token: string | undefined, wait?: Wait): Promise<TokenInfo>;
   /** Ends a token, and its connections on all nodes. The tokens that it has created stay valid. */
   revoke(name: string, wait?: Wait): Promise<void>;
@@ -64,8 +61,10 @@ export function tokensThrough(call: TokenCall): Tokens {
     call("list", null, wait) as Promise<readonly TokenInfo[]>;
   return {
     list,
-    check: async (token, wait = {}) =>
-      (await call("check", { hash: token === undefined ? token : hashOf(String(token)) }, wait)) as TokenInfo,
+    async check(token, wait = {}) {
+      if (token === undefined) throw new AccessDeniedError("The token is missing. Create one, and send it.");
+      return (await call("check", { hash: hashOf(String(token)) }, wait)) as TokenInfo;
+    },
     async create(options) {
       const { name, scopes, ttlMs, signal, timeoutMs, ...others } = options ?? {};
       // A misspelled `ttlMs` must not create a token that lasts forever.
@@ -86,14 +85,11 @@ export function tokensThrough(call: TokenCall): Tokens {
   };
 }
 
-/** With `needsToken`, this process has tokens that its node may lack. */
-export const remoteTokens = (link: Link, needsToken = false): Tokens =>
-  tokensThrough(async (method, argument, wait) => {
-    if (needsToken && method === "check" && (argument as { hash?: string }).hash === undefined)
-      throw new AccessDeniedError("This cluster has tokens, so every client needs one.");
-    return link.call(`tokens.${method}`, argument, {
+export const remoteTokens = (link: Link): Tokens =>
+  tokensThrough(async (method, argument, wait) =>
+    link.call(`tokens.${method}`, argument, {
       ...wait,
       isChange: method === "add" || method === "revoke",
       errors: { ClusterOptionError },
-    });
-  });
+    }),
+  );

@@ -103,6 +103,7 @@ test.serial(
       const cluster = await open({ zone });
       handles.set(zone, { cluster, url: await serve(t, cluster) });
     }
+    const { token } = await handles.get("a").cluster.tokens.create({ scopes: ["all"] });
     // Any handle may take over. The owner's notice has its zone.
     const ownerZone = () =>
       JSON.parse(readFileSync(join(open.directory, "host/local"), "utf8")).settings.options.zone;
@@ -110,7 +111,7 @@ test.serial(
       for (const [zone, { cluster, url }] of handles) {
         const value = `${zone} of ${handles.size}`;
         await (await cluster.store()).put("key", value);
-        await using remote = await openCluster({ url, signal: AbortSignal.timeout(20_000) });
+        await using remote = await openCluster({ url, token, signal: AbortSignal.timeout(20_000) });
         t.is((await (await remote.store()).get("key")).value, value);
         t.deepEqual((await checkBackup(cluster.backup())).services, ["store"]);
       }
@@ -207,7 +208,7 @@ test.serial("a node that has failed gives way to its client", async (t) => {
 
 test.serial("the members for operators work on a client", async (t) => {
   const open = folder(t);
-  const [owner, client] = [await open({ id: "a" }), await open()];
+  const [owner, client] = [await open({ id: "a", listen: "tcp://127.0.0.1:*" }), await open()];
   await (await client.store()).put("key", "value");
   t.like(client.status(), { id: "a", services: ["store"], groups: { store: { voters: ["a"] } } });
   t.deepEqual([...(await client.reports()).keys()], ["a"]);
@@ -388,8 +389,10 @@ test.serial(
     const open = folder(t);
     const [owner, other] = [await open(), await open()];
     const url = await serve(t, other);
+    await t.throwsAsync(openCluster({ url }), { code: "COTERIE_ACCESS_DENIED" });
+    const admin = await other.tokens.create({ scopes: ["all"] });
     const warned = once(process, "warning");
-    await using remote = await openCluster({ url, voters: 5 });
+    await using remote = await openCluster({ url, token: admin.token, voters: 5 });
     t.regex((await warned)[0].message, /does not use these settings of a node: voters/);
     await (await remote.store()).put("key", "value");
     t.regex(remote.prometheus(), /^coterie_client_connected 1$/m);
@@ -454,7 +457,7 @@ for (const [mode, secondFile, isReplaced] of [
     },
   );
 
-test.serial("a handle with tokens demands one over HTTP while a script runs the node", async (t) => {
+test.serial("a handle demands a token over HTTP while a script runs the node", async (t) => {
   const open = folder(t);
   const script = await open();
   await (await script.store()).put("key", "value");
@@ -471,19 +474,19 @@ test.serial("a handle with tokens demands one over HTTP while a script runs the 
     };
   };
   const [guarded, unguarded] = [await routesWith(crypto.randomUUID()), await routesWith([""])];
-  t.is(await unguarded("/kv/key"), 200);
+  t.is(await unguarded("/kv/key"), 401);
   t.is(await guarded("/openapi.json"), 200);
   t.is(await guarded("/kv/key"), 401);
   const { token } = await script.tokens.create({ scopes: ["all"] });
   t.is(await guarded("/kv/key", { authorization: `Bearer ${token}` }), 200);
 });
 
-test.serial("a handle with tokens accepts no login without one while a script runs the node", async (t) => {
+test.serial("a handle accepts no login without a token while a script runs the node", async (t) => {
   const open = folder(t);
   const script = await open();
   const [guarded, unguarded] = [await open({ gateway: { tokens: crypto.randomUUID() } }), await open()];
-  t.is((await unguarded.tokens.check(undefined)).name, "anonymous");
-  await t.throwsAsync(guarded.tokens.check(undefined), { name: "AccessDeniedError" });
+  for (const { tokens } of [script, guarded, unguarded])
+    await t.throwsAsync(tokens.check(undefined), { name: "AccessDeniedError" });
   const { token, name } = await script.tokens.create({ scopes: ["all"] });
   t.is((await guarded.tokens.check(token)).name, name);
 });

@@ -153,7 +153,14 @@ test.serial("a reload of four workers of node:cluster loses no request and no jo
 test.serial(
   "with a thread, a blocked application causes no election, and a hung one loses its lock and job",
   async (t) => {
-    const optionsOf = (id, seeds) => ({ id, seeds, directory: newFolder(), thread: true, steadyMs: 0 });
+    const optionsOf = (id, seeds) => ({
+      id,
+      seeds,
+      listen: "tcp://127.0.0.1:*",
+      directory: newFolder(),
+      thread: true,
+      steadyMs: 0,
+    });
     const first = await start(t, optionsOf("a"));
     const seeds = [await first.run((cluster) => cluster.status().members[0].address)];
     const [second, third] = await Promise.all(["b", "c"].map((id) => start(t, optionsOf(id, seeds))));

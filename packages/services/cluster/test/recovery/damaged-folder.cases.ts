@@ -30,7 +30,12 @@ test("a node whose whole disk went back by several starts catches up without an 
   const root = temporaryFolder(t);
   const lines: string[] = [];
   const log = (line: string) => lines.push(line);
-  await using first = await openCluster({ id: "a", directory: join(root, "a"), log });
+  await using first = await openCluster({
+    id: "a",
+    listen: "tcp://127.0.0.1:*",
+    directory: join(root, "a"),
+    log,
+  });
   const options = { id: "b", directory: join(root, "b"), seeds: [first.host.transport.address], log };
   const write = async (value: string) => {
     await using second = await openCluster(options);
@@ -81,7 +86,7 @@ test("a node repairs its journal, its store and its documents from another node,
     ...{ id, directory: join(root, id), store: { folder: join(root, id, "store") } },
     log: (line: string) => lines.push(line),
   });
-  await using first = await openCluster(at("a"));
+  await using first = await openCluster({ ...at("a"), listen: "tcp://127.0.0.1:*" });
   const options = { ...at("b"), seeds: [first.host.transport.address] };
   const files = (pattern: RegExp) =>
     readdirSync(options.directory, { recursive: true, encoding: "utf8" })

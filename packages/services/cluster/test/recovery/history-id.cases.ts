@@ -12,7 +12,14 @@ async function folders(t: ExecutionContext) {
   const folder = temporaryFolder(t);
   const at = (name: string): string => join(folder, name);
   const start = (name: string, options: ClusterOptions = {}): Promise<ClusterHandle> =>
-    openCluster({ id: "a", directory: at(name), steadyMs: 0, log: () => {}, ...options });
+    openCluster({
+      id: "a",
+      listen: "tcp://127.0.0.1:*",
+      directory: at(name),
+      steadyMs: 0,
+      log: () => {},
+      ...options,
+    });
   const idAfterStart = async (name: string, options?: ClusterOptions): Promise<string> => {
     await using cluster = await start(name, options);
     const ids = await Promise.all([idOf(cluster), idOf(cluster)]);

@@ -13,7 +13,14 @@ async function stopped(t: ExecutionContext) {
   const folder = temporaryFolder(t);
   const directoryOf = (id: string): string => join(folder, id);
   const start = (id: string, options: ClusterOptions = {}): Promise<ClusterHandle> =>
-    openCluster({ id, directory: directoryOf(id), steadyMs: 0, log: () => {}, ...options });
+    openCluster({
+      id,
+      listen: "tcp://127.0.0.1:*",
+      directory: directoryOf(id),
+      steadyMs: 0,
+      log: () => {},
+      ...options,
+    });
   const first = await start("a");
   const nodes = [first, ...(await Promise.all(["b", "c"].map((id) => start(id, { seeds: seedsOf(first) }))))];
   await (await first.store()).put("greeting", "hello");

@@ -11,7 +11,14 @@ async function folders(t: ExecutionContext) {
   const folder = temporaryFolder(t);
   const at = (name: string): string => join(folder, name);
   const start = (name: string, options = {}) =>
-    openCluster({ id: "a", directory: at(name), steadyMs: 0, log: () => {}, ...options });
+    openCluster({
+      id: "a",
+      listen: "tcp://127.0.0.1:*",
+      directory: at(name),
+      steadyMs: 0,
+      log: () => {},
+      ...options,
+    });
   const backUp = async (cluster, name = "backup") => {
     await writeFile(at(name), cluster.backup());
     return { restore: at(name) };
@@ -136,7 +143,8 @@ test("everything that a client waits for ends when it reaches the restored clust
   await new Promise((resolve) => server.listen(0, "127.0.0.1", resolve));
   t.teardown(() => void server.close());
   const logger = { info() {}, warn() {}, error() {} };
-  await using client = await openCluster({ url: `http://127.0.0.1:${server.address().port}`, logger });
+  const { token } = await node.tokens.create({ scopes: ["all"] });
+  await using client = await openCluster({ url: `http://127.0.0.1:${server.address().port}`, token, logger });
   const { tasks, store, coordination } = await client.services(["tasks", "store", "coordination"]);
   const objects = await client.objects({ order: defineWorkflow({ run: (run) => run.waitForEvent("go") }) });
   await objects.get("order", "1").start(null);

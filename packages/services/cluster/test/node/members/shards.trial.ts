@@ -17,7 +17,15 @@ test("five nodes share four shards, repair a damaged one, serve a client, and ar
   const nodes = new Map();
   const open = async (id) => {
     const seeds = [...nodes.values()].map(({ membership }) => membership.self.address);
-    const options = { id, seeds, backup, steadyMs: 0, store: { shards: 4 }, log() {} };
+    const options = {
+      id,
+      listen: "tcp://127.0.0.1:*",
+      seeds,
+      backup,
+      steadyMs: 0,
+      store: { shards: 4 },
+      log() {},
+    };
     nodes.set(id, await openCluster({ ...options, directory: join(root, id) }));
   };
   const close = async (id) => {
