@@ -21,7 +21,7 @@ export {
 } from "./node/calls.ts";
 export { runServer, type ServerCommand, type ServerProcess } from "./node/command.ts";
 export { authorizeLocal, type ConsoleGuard, guardConsole, refuseConsole } from "./node/console-guard.ts";
-export { closedKeys, linkOptions } from "./node/encryption.ts";
+export { closedLinks, linkOptions } from "./node/encryption.ts";
 export { awaitGoodCopy, type GoodCopySearch } from "./node/good-copy.ts";
 export { type Group, type GroupStatus, type OpenGroups, statusOf, statusOfAll } from "./node/groups.ts";
 export { listenOn } from "./node/listen.ts";

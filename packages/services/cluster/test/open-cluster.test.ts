@@ -182,6 +182,11 @@ test("a node without seeds, an address or a secret admits no other node, until i
   t.is((await (await second.store()).get("salary")).value, "private");
 });
 
+test("a node that admits no other nodes needs neither CURVE nor the native addon", async (t) => {
+  await using cluster = await openCluster({ inMemory: true, curve: false });
+  t.is(cluster.host.transport.sockets, "net");
+});
+
 test("a node whose voters are lost for good goes on alone after a recovery [slow]", async (t) => {
   const directory = mkdtempSync(join(tmpdir(), "cluster-"));
   await t.throwsAsync(recoverCluster({ directory }), { code: "CLUSTER_OPTION" });

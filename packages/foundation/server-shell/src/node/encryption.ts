@@ -1,11 +1,15 @@
 import { type HostOptions, keysFromSecretFile } from "@coterie/host";
-import { generateKeys, type SecurityOptions } from "@coterie/transport";
+import { generateKeys } from "@coterie/transport";
 
-/** Keys that no other process has, for a node that admits no other nodes. */
-export function closedKeys(): SecurityOptions {
+type LinkOptions = NonNullable<HostOptions["transport"]>;
+
+/** The transport's options for a node that admits no other nodes: keys that no other process has. */
+export function closedLinks(): LinkOptions {
   const keys = generateKeys();
   // Without a key for every id, connecting to a former member would throw instead of reporting a refusal.
-  return { ...keys, peers: new Map([["*", keys.publicKey]]) };
+  const security = { ...keys, peers: new Map([["*", keys.publicKey]]) };
+  // Keys would otherwise load the native addon, and conflict with `COTERIE_CURVE=off`. No link ever uses them.
+  return { security, sockets: "net", curve: true };
 }
 
 /** The transport's options for the links between servers. A server without a fixed port or a flag for links admits no others. */
@@ -14,9 +18,9 @@ export async function linkOptions(flags: {
   readonly insecure: boolean;
   readonly advertise?: string | undefined;
   readonly secretFile?: string | undefined;
-}): Promise<NonNullable<HostOptions["transport"]>> {
+}): Promise<LinkOptions> {
   const { listen, insecure, advertise, secretFile } = flags;
   const options = { insecure, ...(advertise !== undefined && { advertise }) };
   if (secretFile !== undefined) return { ...options, security: await keysFromSecretFile(secretFile) };
-  return listen.endsWith(":*") && !insecure ? { ...options, security: closedKeys() } : options;
+  return listen.endsWith(":*") && !insecure ? { ...options, ...closedLinks() } : options;
 }

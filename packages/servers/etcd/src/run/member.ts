@@ -4,7 +4,7 @@ import { folderOwner, type HostOptions, keysFromSecretFile } from "@coterie/host
 import { createRaft } from "@coterie/raft";
 import {
   authorizeLocal,
-  closedKeys,
+  closedLinks,
   guardConsole,
   type NodeOptions,
   type RunningNode,
@@ -113,7 +113,7 @@ async function hostOptions(configuration: Configuration): Promise<HostOptions> {
   const isNameless = (joins || hasJoined) && (cluster ?? "coterie") === "coterie";
   const shared = { id, directory: data, isNameless, ...(cluster && { cluster }) };
   if (configuration.closedAdvice !== undefined)
-    return { ...shared, listen: "tcp://127.0.0.1:*", transport: { security: closedKeys() } };
+    return { ...shared, listen: "tcp://127.0.0.1:*", transport: closedLinks() };
   const announced = peerUrls[0]?.replace(/^\w+:\/\//, "");
   const listen = configuration.listen ?? members.get(configuration.id) ?? "127.0.0.1:*";
   const everywhere = /^(0\.0\.0\.0|\[::\]):/;

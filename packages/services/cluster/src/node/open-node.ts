@@ -7,7 +7,7 @@ import { createHost, type Host, OutdatedFolderError } from "@coterie/host";
 import { PartStack, useMiddleware } from "@coterie/host/internal";
 import { errorText, openLog, refuseUnknown } from "@coterie/node-kit";
 import { consensusOptionNames } from "@coterie/raft/internal/leader";
-import { closedKeys } from "@coterie/server-shell/internal";
+import { closedLinks } from "@coterie/server-shell/internal";
 import { memoryDisk } from "@coterie/storage";
 import { InsecureAddressError, keysFromSecrets } from "@coterie/transport";
 import { autoSettings, isAuto } from "../backup/restore/auto-restore.ts";
@@ -118,9 +118,9 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
         ...(mode.isInThread && { sockets: "net" }),
         ...(advertise && { advertise }),
         ...(secrets.length > 0 && { security: keysFromSecrets(secrets) }),
-        ...((settings.isClosed || mode.trial) && { security: closedKeys() }),
         ...(certificates && { certificates }),
         ...(options.curve !== undefined && { curve: options.curve }),
+        ...((settings.isClosed || mode.trial) && closedLinks()),
       },
     });
     stack.use(real);
