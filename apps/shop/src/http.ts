@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import { BusyError, type ClusterHandle, StoppedError, TimeoutError } from "@coterie/cluster";
 import fastify, { type FastifyInstance } from "fastify";
 import { ZodError, z } from "zod";
@@ -32,6 +33,10 @@ export function createHttp(cluster: ClusterHandle, shop: Shop): FastifyInstance 
   });
 
   app.get("/readyz", () => cluster.ready({ timeoutMs: 1_000 }).then(() => "ready"));
-  app.get("/metrics", async () => cluster.prometheus());
+  const scraper = `Bearer ${process.env.METRICS_TOKEN || randomUUID()}`;
+  app.get("/metrics", async ({ headers }, reply) => {
+    if (headers.authorization === scraper) return cluster.prometheus();
+    return reply.code(401).send("Set METRICS_TOKEN, and send it as Authorization: Bearer TOKEN.");
+  });
   return app;
 }

@@ -8,7 +8,7 @@ import test from "ava";
 test("the web process takes orders without a worker, and a later worker completes them", async (t) => {
   const folder = temporaryFolder(t);
   const others = Object.entries(process.env).filter(([name]) => !name.startsWith("COTERIE_"));
-  const env = { ...Object.fromEntries(others), COTERIE_DATA: folder, PORT: "0" };
+  const env = { ...Object.fromEntries(others), COTERIE_DATA: folder, PORT: "0", METRICS_TOKEN: "scraper" };
 
   function start(file: string) {
     const args = ["--conditions=@coterie/source", join(import.meta.dirname, "../src", file)];
@@ -49,6 +49,7 @@ test("the web process takes orders without a worker, and a later worker complete
   const second = start("worker.ts");
   await second.prints(/Refunding payment-[\s\S]*We cannot deliver order o2/);
 
-  t.regex(await (await fetch(`${address}/metrics`)).text(), /coterie_cluster_ready 1/);
+  const headers = { authorization: "Bearer scraper" };
+  t.regex(await (await fetch(`${address}/metrics`, { headers })).text(), /coterie_cluster_ready 1/);
   t.deepEqual([await second.stop("SIGTERM"), await web.stop("SIGTERM")], [0, 0]);
 });

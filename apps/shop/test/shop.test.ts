@@ -17,6 +17,7 @@ test("an order is shipped once, and appears in the export and in the nightly rep
   const put = async (body: object) =>
     (await http.inject({ method: "PUT", url: "/orders/o1", body })).statusCode;
 
+  t.is((await http.inject("/metrics")).statusCode, 401);
   t.is(await put({ customer: "ada", product: "tea" }), 400);
   t.is((await http.inject("/orders/o1")).statusCode, 404);
   t.is(await put({ customer, product: "tea" }), 201);
