@@ -25,7 +25,9 @@ test("the Kubernetes manifests have the variables of the Compose file, and names
     );
   const set = specOf("StatefulSet", "coterie");
   // The nodes of the Compose file share one machine, so they have no zones.
-  const { COTERIE_ZONE: zone, ...node } = variablesOf(set);
+  const { COTERIE_ZONE: zone, COTERIE_METRICS_TOKEN: metrics, ...node } = variablesOf(set);
+  t.is(metrics.secretKeyRef.key, "metrics");
+  t.is(set.template.metadata.annotations, undefined, "a scrape by annotations sends no token");
   t.is(
     zone.fieldRef.fieldPath,
     `metadata.labels['${set.template.spec.topologySpreadConstraints[0].topologyKey}']`,

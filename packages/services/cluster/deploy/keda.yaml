@@ -1,5 +1,5 @@
 # Scales the Deployment `worker` of kubernetes.yaml by its backlog, and by the age of its oldest job. Needs KEDA 2.10, and a
-# Prometheus that scrapes each node as the job `coterie`. See docs/operations/kubernetes.md.
+# Prometheus that scrapes each node as the job `coterie`, as the top of kubernetes.yaml shows. See docs/operations/kubernetes.md.
 #
 # A Deployment can have only one autoscaler, so first remove the HorizontalPodAutoscaler `worker`, also from kubernetes.yaml:
 #

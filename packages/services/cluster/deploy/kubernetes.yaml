@@ -2,8 +2,18 @@
 # See docs/guides/clients.md.
 #
 #   kubectl create secret generic coterie --from-literal=secret="$(openssl rand -hex 32)" \
-#     --from-literal=token="$(openssl rand -hex 32)"
+#     --from-literal=token="$(openssl rand -hex 32)" --from-literal=metrics="$(openssl rand -hex 32)"
 #   kubectl apply -f packages/services/cluster/deploy/kubernetes.yaml
+#
+# Prometheus needs a job of its own, because /metrics needs a token. Put the secret's value `metrics` into the file coterie-token:
+#
+#   - job_name: coterie
+#     authorization: { credentials_file: coterie-token }
+#     static_configs:
+#       - targets:
+#           - coterie-0.coterie-nodes.default.svc:7200
+#           - coterie-1.coterie-nodes.default.svc:7200
+#           - coterie-2.coterie-nodes.default.svc:7200
 apiVersion: v1
 kind: Service
 metadata:
@@ -66,10 +76,6 @@ spec:
   template:
     metadata:
       labels: { app: coterie }
-      # Prometheus needs a token: coterie-server tokens create prometheus --scope cluster:read
-      annotations:
-        prometheus.io/scrape: "true"
-        prometheus.io/port: "7200"
     spec:
       # The variables of the Service `coterie` would look like settings.
       enableServiceLinks: false
@@ -112,6 +118,9 @@ spec:
               valueFrom: { secretKeyRef: { name: coterie, key: secret } }
             - name: COTERIE_TOKENS
               valueFrom: { secretKeyRef: { name: coterie, key: token } }
+            # Without this key, /metrics needs a token with the scope cluster:read.
+            - name: COTERIE_METRICS_TOKEN
+              valueFrom: { secretKeyRef: { name: coterie, key: metrics, optional: true } }
           ports:
             - { name: http, containerPort: 7200 }
             - { name: nodes, containerPort: 7201 }
