@@ -93,6 +93,8 @@ export interface HostOptions {
   readonly transport?: Omit<ZmqTransportOptions, "id" | "listen" | "greeting">;
 }
 
+const storeAgainMs = 1_000;
+
 const optionNames: Readonly<Record<keyof HostOptions, true>> = {
   id: true,
   listen: true,
@@ -242,6 +244,9 @@ class RealHost implements Host, Closable {
   readonly #peers: Set<NodeId> = new Set();
   /** The last write of the cluster's identity. */
   #storing: Promise<void> = Promise.resolve();
+  /** Set from a failure of that write until it has succeeded. Cancels the next try. */
+  #cancelStoring: (() => void) | undefined;
+  #isClosing = false;
   #announcements: Channel<string> | undefined;
   readonly #metrics: MetricsRegistry = new MetricsRegistry();
 
@@ -287,20 +292,36 @@ class RealHost implements Host, Closable {
       sameClusterOnly,
       dialBack: (peer, address) => this.#dialBack(peer, address),
       met: () => this.#remembered.met(),
-      // If the write fails, the node learns the identity again from its peers after the next start.
-      learned: (lineage) => {
-        this.#storing = folder.learn(lineage);
-        this.#storing.catch((error: Error) =>
-          this.warn(
-            `Node ${id} cannot store its cluster's identity. Check its disk, and restart it. ${error.message}`,
-            fieldsOfError(error),
-          ),
-        );
-      },
+      learned: () => this.#storeIdentity(),
       announce: (peers, said) => {
         for (const peer of peers) this.#announcements?.send(peer, said);
       },
     });
+  }
+
+  /** Repeats a write that fails. If the node stops first, it learns the identity again from its peers. */
+  #storeIdentity(): void {
+    this.#cancelStoring?.();
+    const storing = this.#folder.learn(this.#guard.lineage);
+    this.#storing = storing;
+    storing.then(
+      () => {
+        this.#cancelStoring?.();
+        this.#cancelStoring = undefined;
+      },
+      (error: Error) => {
+        if (!this.#cancelStoring)
+          this.warn(
+            `Node ${this.id} cannot store its cluster's identity, and keeps trying. Check its disk. ${error.message}`,
+            fieldsOfError(error),
+          );
+        this.#cancelStoring?.();
+        const clock = systemClock({ keepAlive: false });
+        this.#cancelStoring = clock.wake(clock.now() + storeAgainMs, () => {
+          if (!this.#isClosing && !this.failed.aborted && !this.#fence.refusal) this.#storeIdentity();
+        });
+      },
+    );
   }
 
   get transport(): Transport {
@@ -392,6 +413,7 @@ class RealHost implements Host, Closable {
     const obstacle = this.foundingObstacle();
     if (obstacle !== undefined) this.warn(obstacle);
     const isFounder = this.#guard.begin();
+    if (this.#cancelStoring) this.#storeIdentity();
     await this.#storing;
     return isFounder;
   }
@@ -457,7 +479,10 @@ class RealHost implements Host, Closable {
     this.#remembered[Symbol.dispose]();
     await this.#register?.[Symbol.asyncDispose]();
     await this.#transport?.[Symbol.asyncDispose]();
+    if (this.#cancelStoring && !this.#isClosing && !this.failed.aborted) this.#storeIdentity();
+    this.#isClosing = true;
     await this.#storing.catch(() => {});
+    this.#cancelStoring?.();
     await this.#fence[Symbol.asyncDispose]();
     this.#changes[Symbol.dispose]();
     this.#log.close();

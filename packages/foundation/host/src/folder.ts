@@ -65,7 +65,7 @@ export interface Claim {
   readonly lineage: ClusterIdentity;
   /** Whether addresses that are stored in the folder may be those of another cluster. */
   readonly moved: boolean;
-  /** Stores what the node has learned about its cluster. */
+  /** Stores what the node has learned about its cluster. The call may be repeated after a failure. */
   learn(lineage: ClusterIdentity): Promise<void>;
   /** Lets the next start treat the folder as a restored copy. */
   markOutdated(): Promise<void>;
@@ -84,6 +84,23 @@ function valid(found: FolderOwner | undefined): FolderOwner | undefined {
 
 function open(disk: Disk, repaired: (damage: string) => void = () => {}): Promise<MirroredFile<FolderOwner>> {
   return openMirroredFile(disk, path, repaired);
+}
+
+/** Uses a file for one call at a time. A file that has failed refuses all later calls, so the next call opens it again. */
+function reopening<File>(
+  first: File,
+  reopen: () => Promise<File>,
+): <Result>(act: (file: File) => Promise<Result>) => Promise<Result> {
+  let usable: Promise<File | undefined> = Promise.resolve(first);
+  return (act) => {
+    const opened = usable.then((file) => file ?? reopen());
+    const result = opened.then(act);
+    usable = result.then(
+      () => opened,
+      () => undefined,
+    );
+    return result;
+  };
 }
 
 type Names = Pick<FolderOwner, "cluster" | "id">;
@@ -107,6 +124,7 @@ export async function claim(
 ): Promise<Claim> {
   const { cluster, id, birthOf = async () => undefined, drawn } = claimant;
   const file = await open(disk, repaired);
+  const use = reopening(file, () => open(disk, repaired));
   const found = valid(file.value);
   refuseForeign(directory, found, claimant);
   const stamp = await nextStamp(disk, found?.stamp, birthOf);
@@ -123,7 +141,7 @@ export async function claim(
   let owner: FolderOwner = { cluster, id, epoch, lineage, stamp };
   const update = (changed: Partial<FolderOwner>): Promise<void> => {
     owner = { ...owner, ...changed };
-    return file.replace(owner);
+    return use((opened) => opened.replace(owner));
   };
   await update({ restoredAt: restoredAt || undefined, restoredByAdoption: isAdopted || undefined });
   await removeOtherStamps(disk, stamp);
@@ -138,7 +156,7 @@ export async function claim(
     moved,
     learn: (learned) => update({ lineage: learned }),
     markOutdated: () => update({ outdated: true }),
-    verify: () => file.verify(),
+    verify: () => use((opened) => opened.verify()),
   };
 }
 

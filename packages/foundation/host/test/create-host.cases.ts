@@ -233,7 +233,7 @@ test("only a folder that a node has used is adopted, and folders of earlier vers
     t.true(marks[0] === marks[1] && marks[0] !== marks[2]);
   }));
 
-test("a node warns if it cannot store its cluster's identity", (t) =>
+test("a node that cannot store its cluster's identity warns once, and repeats the write [slow]", (t) =>
   folder(async (directory) => {
     const warnings: string[] = [];
     const logger = { info() {}, error() {}, warn: (_: unknown, text: string) => warnings.push(text) };
@@ -242,7 +242,16 @@ test("a node warns if it cannot store its cluster's identity", (t) =>
     await rm(file);
     await mkdir(file);
     await t.throwsAsync(host.beginCluster!());
-    t.regex(warnings.join(), /cannot store its cluster's identity/);
+    await t.throwsAsync(host.beginCluster!());
+    t.is(warnings.filter((text) => /cannot store its cluster's identity/.test(text)).length, 1);
+    await rm(file, { recursive: true });
+    const isStored = (): Promise<boolean> =>
+      readFile(file, "utf8").then(
+        (text) => text.includes('"settled":true'),
+        () => false,
+      );
+    while (!(await isStored())) await new Promise((resolve) => setTimeout(resolve, 20));
+    t.true(await host.beginCluster!());
   }));
 
 test.serial("a host starts on a file system without locks only at its own risk", (t) =>
