@@ -14,7 +14,7 @@ export interface Closing {
 export class NodeLife {
   /** Set once the node has begun to close. */
   closing: Closing | undefined;
-  /** A node that is shared still serves its machine while its own jobs end. Any other node stops when it begins to close. */
+  /** A shared or sole node still serves clients while its own jobs end. Any other node stops when it begins to close. */
   isStopping = false;
   /** Whether the node has left all groups. */
   isRemoved = false;

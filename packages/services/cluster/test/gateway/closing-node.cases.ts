@@ -2,6 +2,7 @@ import { Access } from "@coterie/client-protocol/internal/gateway";
 import { acceptSimulated, simulatedLink } from "@coterie/client-protocol/internal/testing";
 import test from "ava";
 import { openClient } from "../../src/client/connect.ts";
+import { single } from "../support/backups.ts";
 import { began, founders, sleep, together } from "../support/nodes.ts";
 
 /** Three nodes with shards, and a client of node c that runs next to node a. */
@@ -73,3 +74,28 @@ for (const [timeoutMs, graceMs] of [
     t.true(Math.abs(abortedAt - since - graceMs) < 50, `aborted after ${abortedAt - since} ms`);
     t.true(world.now - since <= timeoutMs);
   });
+
+test("a sole node that closes serves the client for which its job waits", async (t) => {
+  const nodes = await single("sole node", {}, ["a", "b"]);
+  // Only its host is needed.
+  await nodes.start("b", { founders: ["b"] });
+  await nodes.up("b");
+  const ended = await nodes.ask("a", async (node) => {
+    const { host, gateway } = node;
+    acceptSimulated(host, (carrier) => gateway.acceptRemote(carrier, new Access("admin", "all"), ""));
+    const client = await openClient(simulatedLink(nodes.world.host("b"), ["a"]).link, {});
+    const [own, remote] = [await node.tasks(), await client.tasks()];
+    const [running, outputs] = [Promise.withResolvers(), []];
+    await remote.work("child", () => "done");
+    await own.work("parent", async ({ signal }) => {
+      running.resolve();
+      await sleep(node, 500);
+      outputs.push(await own.run("child", null, { signal }));
+    });
+    await own.add("parent", null);
+    await running.promise;
+    await node.close();
+    return outputs;
+  });
+  t.deepEqual(ended, ["done"]);
+});
