@@ -37,7 +37,7 @@ export {
   TimeoutNow,
   TransferRefused,
 } from "./gen/leader.ts";
-export { committedLogOf, holdProposals } from "./node/backup-access.ts";
+export { committedLogOf, holdProposals, refuseForwarded } from "./node/backup-access.ts";
 export * from "./node/consensus-groups.ts";
 export { type ConsensusOptions, consensusOptionNames } from "./node/consensus-options.ts";
 export { openConsensus } from "./node/open-member.ts";

@@ -19,7 +19,12 @@ import { nodeInThisThread, noteNode } from "./local/handles.ts";
 import type { Endpoint } from "./local/local-socket.ts";
 import { connectToOwner, type Owner } from "./local/notice.ts";
 import { type OwnNode, ownNode } from "./local/own-node.ts";
-import { demandSameNode, hasTokens, optionsForTakeover } from "./local/shared-settings.ts";
+import {
+  demandSameNode,
+  hasTokens,
+  missingForTakeover,
+  optionsForTakeover,
+} from "./local/shared-settings.ts";
 import { keepRunning } from "./local/timers.ts";
 import { prometheusText } from "./metrics/prometheus.ts";
 import { type NodeMode, openNode } from "./node/open-node.ts";
@@ -186,10 +191,11 @@ class SharedNode implements LocalNode {
       }
       // A node that has left would join again.
       if (this.isRemoved || stopped.aborted) continue;
-      const options = optionsForTakeover(this.#options, this.#former!.settings);
-      if (options === undefined)
-        throw new Error("no process runs the node, and this process cannot, because it lacks the secret");
-      this.#starting ??= this.#takeOver(options).finally(() => {
+      const { settings } = this.#former!;
+      const missing = missingForTakeover(this.#options, settings);
+      if (missing !== undefined)
+        throw new Error(`no process runs the node, and this process cannot, because it lacks ${missing}`);
+      this.#starting ??= this.#takeOver(optionsForTakeover(this.#options, settings)).finally(() => {
         this.#starting = undefined;
       });
     }

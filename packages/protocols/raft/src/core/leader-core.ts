@@ -334,6 +334,11 @@ export abstract class LeaderCore<
     holdProposals(this.s);
   }
 
+  /** From now on, ignores the commands that followers forward. They send them again to the next leader. */
+  refuseForwarded(): void {
+    this.s.refusesForwarded = true;
+  }
+
   releaseProposals(now: number): void {
     this.#wake(now);
     releaseProposals(this.s);

@@ -259,6 +259,8 @@ export abstract class ReplicationState {
   turnedAway?: Map<NodeId, HeldRequest> | undefined;
   /** While a backup holds back new commands: the number of such backups, and the requests that wait, each with its term. */
   held?: { count: number; readonly requests: HeldRequest[] } | undefined;
+  /** Set before the last upload of a backup. The member then appends no command of another member. */
+  refusesForwarded?: true;
   /** What this leader knows about each other member (`nextIndex[]`, `matchIndex[]`). */
   readonly progress: Map<NodeId, Progress> = new Map();
   /** The index of this leader's first entry. Once this entry is committed, so are all entries from earlier terms. */

@@ -8,3 +8,6 @@ export const committedLogOf = (member: object): CommittedLog => (member as AnyMe
 
 /** Keeps a member that this package has opened from appending commands, until the result is called once. For backups. */
 export const holdProposals = (member: object): (() => void) => (member as AnyMember).holdProposals();
+
+/** Keeps a member that this package has opened from appending the commands of others, until it closes. For a last upload. */
+export const refuseForwarded = (member: object): void => (member as AnyMember).refuseForwarded();

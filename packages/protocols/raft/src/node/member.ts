@@ -455,6 +455,10 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     };
   }
 
+  refuseForwarded(): void {
+    this.#core.refuseForwarded();
+  }
+
   /** Calls `listener` with all members, now and after each change. */
   onPeers(listener: (peers: readonly NodeId[]) => void): void {
     this.on("members", ({ voters, learners }) => listener([...voters, ...learners]));

@@ -81,19 +81,21 @@ export function demandSameNode(directory: string, options: ClusterOptions, runni
     );
   }
   if ((given.secret || given.certificates) && !running.hasSecret) refuse("which has no secret");
-  if (hasBackup(options.backup) !== (running.hasBackup === true))
-    warnOfSetting(
-      `This process shares node ${running.options.id} in process ${running.pid}, but only one of the two has the option backup (COTERIE_BACKUP_URL). The backup stops while the other one runs the node. Give all processes the same option.`,
-    );
+  if (hasBackup(options.backup) && !running.hasBackup) refuse("which makes no backup (COTERIE_BACKUP_URL)");
 }
 
-/** The options with which this process continues the node. Undefined if it lacks the node's secret. */
-export function optionsForTakeover(
-  options: ClusterOptions,
-  former: SharedSettings,
-): ClusterOptions | undefined {
+/** The setting without which this process must not continue the node, if it lacks one. */
+export function missingForTakeover(options: ClusterOptions, former: SharedSettings): string | undefined {
   const given = givenSettings(options);
-  if (former.hasSecret && !given.secret && !given.certificates) return undefined;
+  if (former.hasSecret && !given.secret && !given.certificates) return "the secret";
+  return former.hasBackup && !hasBackup(options.backup)
+    ? "the option backup (COTERIE_BACKUP_URL)"
+    : undefined;
+}
+
+/** The options with which this process continues the node. */
+export function optionsForTakeover(options: ClusterOptions, former: SharedSettings): ClusterOptions {
+  const given = givenSettings(options);
   const own: Readonly<Record<string, unknown>> = { ...options, ...given };
   const missing = Object.entries(former.options).filter(([name]) => own[name] === undefined);
   const all: ClusterOptions = { ...options, ...Object.fromEntries(missing) };

@@ -4,7 +4,7 @@ import { PartStack } from "@coterie/host/internal";
 import { hastenFirstElection } from "@coterie/log-engine";
 import { Deadline, endsWithin, errorText } from "@coterie/node-kit";
 import type { RaftGroups } from "@coterie/raft";
-import { committedLogOf } from "@coterie/raft/internal/leader";
+import { committedLogOf, refuseForwarded } from "@coterie/raft/internal/leader";
 import type { Group } from "@coterie/server-shell/internal";
 import { addGroup } from "../peers/groups.ts";
 import { type JumpParts, NumberJump } from "../recovery/number-jump.ts";
@@ -212,6 +212,8 @@ export class OpenServices implements AsyncDisposable {
     const time = new Deadline(clock, { timeoutMs });
     const ended = [...this.#open].map(([name, service]) => this.#describe(name).beforeLastUpload?.(service));
     await endsWithin(clock, Promise.allSettled(ended), { timeoutMs });
+    const groups = [...this.#parts.groups.values()];
+    for (const group of groups) refuseForwarded(group);
     await this.#gate.close(clock, time.left);
   }
 

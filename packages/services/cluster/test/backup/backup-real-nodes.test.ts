@@ -75,3 +75,21 @@ test.serial("a recovery says whether the backup is ahead of the survivor [slow]"
     );
   }
 });
+
+test("a shared node with a backup never runs in a process that lacks the option [slow]", async (t) => {
+  const root = temporaryFolder(t);
+  const backup = { url: join(root, "backup"), key: "7f3c9e1b5a8d2c4e6f0a1b3d5c7e9f2a" };
+  const open = (options = {}) => openCluster({ directory: join(root, "data"), log: () => {}, ...options });
+  {
+    await using _ = await open();
+    await t.throwsAsync(open({ backup }), { code: "HOST_FOLDER_IN_USE", message: /makes no backup/ });
+  }
+  await using owner = await open({ backup });
+  await using script = await open();
+  const store = await script.store();
+  await owner.close();
+  await t.throwsAsync(store.put("key", "lost", { timeoutMs: 1_000 }));
+  await using next = await open({ backup });
+  await store.put("key", "kept");
+  t.is(next.host.id, next.status().id);
+});

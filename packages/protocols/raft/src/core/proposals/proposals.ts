@@ -22,7 +22,7 @@ export function flushProposals(s: ReplicationState): void {
  * the leader expects.
  */
 export function onProposeRequest(s: ReplicationState, from: NodeId, message: ProposeRequest): void {
-  if (s.role !== "leader") return;
+  if (s.role !== "leader" || s.refusesForwarded) return;
   if (s.held) return void s.held.requests.push([s.term, from, message]);
   const { epoch, sequence, proposals, request, process } = message;
   const taken = s.proposals.takenFrom(from, process);

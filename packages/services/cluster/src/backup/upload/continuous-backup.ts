@@ -359,9 +359,9 @@ export class ContinuousBackup implements Disposable {
     );
   }
 
-  /** Whether this node uploads, and no other voter could continue. */
+  /** Whether this node uploads, and the other voters could not continue. */
   get isOnlyUploader(): boolean {
-    return this.#uploader !== undefined && this.#isAlone && !this.#stop.signal.aborted;
+    return this.#uploader !== undefined && !this.#hasSuccessor && !this.#stop.signal.aborted;
   }
 
   get #isAlone(): boolean {
@@ -400,6 +400,10 @@ export class ContinuousBackup implements Disposable {
         ? sleep(clock, retryMs)
         : Promise.all([uploader.hasBase || uploader.idle(), sleep(clock, 1)]);
     const isDone = (): boolean => !this.#owesUpload && (isLast || uploader.hasBase);
+    // A write that another node has forwarded may still be on its way to the disk.
+    for (const group of isLast && this.#isAlone ? this.#parts.groups.values() : [])
+      for (const { lastIndex } = group.status(); group.status().appliedIndex < lastIndex;)
+        if (clock.now() >= late || !(await ends(sleep(clock, 1)))) return;
     if (isLast && this.#isAlone) uploader.documents.retry();
     await ends(
       uploader.hasAll().then(

@@ -1,7 +1,7 @@
 // A lone node closes while its program still writes.
 import test from "ava";
 import { Site } from "../../support/backup-site.ts";
-import { codeOf, sleep } from "../../support/nodes.ts";
+import { addressOf, codeOf, sleep } from "../../support/nodes.ts";
 
 async function withSlowBucket(settings = {}) {
   const site = new Site();
@@ -106,4 +106,23 @@ test("last upload: refuses changes of open documents, tokens and the settings of
   t.deepEqual(codes, ["done", ...Array(4).fill("COTERIE_STOPPED")]);
   await site.restore("b", {}, { continuousBackup: undefined });
   t.is(await site.nodes.ask("b", async (node) => (await node.documents()).use("note", String)), "kept");
+});
+
+test("last upload: has each write that a spare node has forwarded and acknowledged", async (t) => {
+  const site = await withSlowBucket();
+  await site.start("b", { founders: [], seeds: [addressOf("a")] });
+  await site.nodes.ask("b", (node) => node.store());
+  let count = 0;
+  site.world.on("b", async (node) => {
+    const store = await node.store();
+    for (; (await codeOf(store.put("greeting", String(count + 1)))) === "done"; await sleep(node, 10))
+      count++;
+  });
+  await site.world.runFor(300);
+  t.deepEqual(site.nodes.votersOf("a"), ["a"]);
+  await site.nodes.ask("a", (node) => node.close());
+  await site.world.runFor(1_000);
+  site.world.crash("b");
+  t.true(count > 3);
+  t.is(await site.read(), String(count));
 });
