@@ -101,7 +101,7 @@ async function verify(options: VerifyOptions, signal: AbortSignal): Promise<Back
   const problems = await findProblems(openArchive(settings, options, signal), settings.branch);
   try {
     const restored = await tryRestore(
-      { ...settings, skipsDocuments: !documents, onShort: (warning) => problems.push(warning) },
+      { ...settings, paused: false, skipsDocuments: !documents, onLoss: (reason) => problems.push(reason) },
       // The listener would pass the old contents on, for example to the index of the running cluster.
       { signal, log, ...(documents && { documents: { ...documents, onChange: () => {} } }) },
     );

@@ -10,5 +10,6 @@ import "./backup/ownership/rivals.cases.ts";
 import "./backup/ownership/takeover.cases.ts";
 import "./backup/continuous-backup.cases.ts";
 import "./backup/restore/restore-everywhere.cases.ts";
+import "./backup/restore/safe-restore.cases.ts";
 import "./backup/shard-backups.cases.ts";
 import "./node/members/shards.cases.ts";

@@ -3,5 +3,6 @@
 export { HeldSlots } from "./inspect/held-slots.ts";
 export { inspectObjects } from "./inspect/inspect-objects.ts";
 export { Reading } from "./inspect/reading.ts";
+export { pausedKey, pauseObjects, resumeAdvice } from "./node/pause.ts";
 export { allowsReports, reportQueueOf } from "./workflows/jobs/report-queues.ts";
 export { reachJobs } from "./workflows/without-worker/cancelled-work.ts";

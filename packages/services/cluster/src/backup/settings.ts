@@ -61,7 +61,10 @@ export interface RestoreOptions extends BackupLocation {
   readonly at?: Date | number | string | undefined;
   /** The branch to restore, as `listBackup` numbers it. `COTERIE_RESTORE_BRANCH`. Default: the current branch. */
   readonly branch?: number | undefined;
-  /** Pauses all restored queues, so that no job runs before you resume them. `COTERIE_RESTORE_PAUSED`. Default: false. */
+  /**
+   * Pauses all restored queues, alarms and workflows until you resume them. `COTERIE_RESTORE_PAUSED`. Default: true if the backup
+   * is of a cluster with another name.
+   */
   readonly paused?: boolean | undefined;
 }
 
@@ -73,8 +76,8 @@ export interface RestoreSettings extends ArchiveSettings {
   readonly paused?: boolean | undefined;
   /** For a trial restore that does not know the schemas of the documents. */
   readonly skipsDocuments?: boolean | undefined;
-  /** Called if damage has kept the restore from reaching the latest point. */
-  readonly onShort?: (warning: string) => void;
+  /** For a trial restore, which goes on with an earlier point if it cannot reach the requested one. Gets the reason. */
+  readonly onLoss?: (reason: string) => void;
 }
 
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -193,8 +196,8 @@ export function restoreSettings(
   );
   const defined = Object.entries(given).filter(([, value]) => value !== undefined);
   const url = given.url ?? variable(env, "COTERIE_RESTORE");
-  const paused = String(given.paused ?? variable(env, "COTERIE_RESTORE_PAUSED") ?? false);
-  if (parseSwitch(paused) === undefined)
+  const paused = (given.paused ?? variable(env, "COTERIE_RESTORE_PAUSED"))?.toString();
+  if (paused !== undefined && parseSwitch(paused) === undefined)
     throw new ClusterOptionError(
       `restore.paused (COTERIE_RESTORE_PAUSED) must be true or false, not ${paused}.`,
     );
@@ -212,7 +215,7 @@ export function restoreSettings(
     ...archiveSettings({ ...inherited, ...Object.fromEntries(defined), ...(url && { url }) }, env),
     at: timeOf(given.at ?? variable(env, "COTERIE_RESTORE_AT")),
     branch: branchOf(given.branch ?? variable(env, "COTERIE_RESTORE_BRANCH")),
-    paused: parseSwitch(paused),
+    paused: paused === undefined ? undefined : parseSwitch(paused),
   };
 }
 

@@ -3,6 +3,7 @@ import type { Membership } from "@coterie/gossip";
 import { type Host, type NodeId, TimeoutError, type Wait } from "@coterie/host";
 import type { Deadline } from "@coterie/node-kit";
 import type { Queues } from "@coterie/queue";
+import type { Store } from "@coterie/store";
 import { finishReplay } from "../backup/restore/replay.ts";
 import { type ClusterRecord, founding, type RecordLog } from "../core/record.ts";
 import type { ShardCounts } from "../core/shard-nodes.ts";
@@ -85,7 +86,8 @@ export class UsedServices {
     await services.whenRead(signal);
     if (origin.afterReplay) {
       await this.catchUpWithAll(life.begin({ signal, timeoutMs: 2 ** 30 }));
-      await finishReplay(origin.afterReplay, { record, queues: services.get<Queues>("queues") }, signal);
+      const [queues, store] = [services.get<Queues>("queues"), services.get<Store>("store")];
+      await finishReplay(origin.afterReplay, { host, record, queues, store }, signal);
       await origin.update({ afterReplay: undefined });
     }
   }

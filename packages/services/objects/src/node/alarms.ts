@@ -88,7 +88,8 @@ export class Alarms {
 
   /** Returns the time of the first entry that is not due yet, if that is soon. */
   async #startDue(): Promise<number> {
-    const { host, wiring, options, stopped, jumps, activations } = this.#parts;
+    const { host, wiring, options, stopped, jumps, activations, registry } = this.#parts;
+    if (registry.pause.isOn) return Number.POSITIVE_INFINITY;
     // An alarm that fires by a wrong clock would also set its successor by that clock.
     if (jumps?.isInDoubt()) return Number.POSITIVE_INFINITY;
     const [now, began] = [Math.max(0, Math.floor(host.clock.wall())), host.clock.now()];

@@ -70,7 +70,7 @@ export async function endLostConnections(parts: Parts, registry: Registry, type:
   };
   while (!signal.aborted) {
     // While the store is unavailable, the keys stay, and a later check finds them.
-    await check().catch(() => {});
+    if (!registry.pause.isOn) await check().catch(() => {});
     await new ChangeWaiter(host.clock).next([signal], host.clock.now() + checkEveryMs);
   }
 }

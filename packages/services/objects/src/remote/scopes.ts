@@ -1,5 +1,6 @@
 import type { Caller, Right } from "@coterie/client-protocol/internal/gateway";
 import { dataPrefix, indexPrefix, limitsPrefix, removedKey, reserveKey, runsPrefix } from "../core/keys.ts";
+import { pausedKey } from "../node/pause.ts";
 import { defaultPrefix as prefix } from "../options.ts";
 
 /** The prefixes of the store's keys that a client's scopes for objects include. Only gateways write the list of workers. */
@@ -15,5 +16,6 @@ export function objectKeysOf({ access }: Caller, right: Right): readonly string[
       `${prefix}presence/["${type}`,
       `${prefix}history`,
       reserveKey(prefix),
+      ...(right === "read" ? [pausedKey] : []),
     ]);
 }

@@ -117,6 +117,8 @@ export interface SegmentHeader {
   readonly lateSince?: number | undefined;
   /** Set if the tokens may have changed. */
   readonly tokens?: TokenTable | undefined;
+  /** Identifies the current tokens, so that a restore can tell whether later segments have changed them. Missing before 2.0. */
+  readonly tokensDigest?: string | undefined;
 }
 
 /** A segment without its data. */

@@ -1,5 +1,6 @@
 // Tells a cluster's writes from the commands that it logs only because it runs.
 import { EntryKind } from "@coterie/log-engine";
+import { pausedKey } from "@coterie/objects/internal";
 import { committedLogOf } from "@coterie/raft/internal/leader";
 import type { Segment } from "../format/segment.ts";
 import type { UploaderParts } from "../upload/uploader-parts.ts";
@@ -39,7 +40,11 @@ export function isWrite(command: Command): boolean {
   return !routine.has(type) && !routineQueues.test(queue) && !routineKeys.test(key);
 }
 
-/** Whether these entries may have data that a program would miss. A restore may pause the queues itself. */
+function isPause({ type, key, do: steps }: Command): boolean {
+  return steps?.length ? steps.every(isPause) : type === "pause" || (type === "put" && key === pausedKey);
+}
+
+/** Whether these entries may have data that a program would miss. A restore may pause the work itself. */
 export function hasWrites(
   groups: UploaderParts["groups"],
   entries: Segment["entries"],
@@ -50,7 +55,7 @@ export function hasWrites(
       const group = groups.get(name);
       if (!group) return entry.kind === EntryKind.COMMAND;
       const command = committedLogOf(group).commandOf(entry) as Command | undefined;
-      return command !== undefined && isWrite(command) && !(isRestore && command.type === "pause");
+      return command !== undefined && isWrite(command) && !(isRestore && isPause(command));
     }),
   );
 }

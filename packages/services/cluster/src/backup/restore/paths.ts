@@ -1,5 +1,6 @@
 // Chooses what a restore reads.
 import type { Clock } from "@coterie/host";
+import type { TokenTable } from "../../core/token-table.ts";
 import { ClusterBackupError } from "../../errors.ts";
 import { type Archive, foreignSegment } from "../format/archive.ts";
 import { type Branch, openBranches, openRecent, type Route, routesTo } from "../format/branches.ts";
@@ -7,7 +8,8 @@ import type { Base, BranchStart, Link } from "../format/layout.ts";
 import type { Segment } from "../format/segment.ts";
 import { timeText } from "../format/times.ts";
 import { type BackupRights, defaultBranch, idTimeOf, placeOf } from "../ownership/policy.ts";
-import { noBase, pointAt, pointBefore } from "./points.ts";
+import { noBase, pointAt, pointBefore, timeOfPoint } from "./points.ts";
+import { type LatestTokens, latestTokens } from "./restored-tokens.ts";
 
 export interface PathRequest {
   readonly at?: number | undefined;
@@ -17,6 +19,10 @@ export interface PathRequest {
   readonly clock: Clock;
   /** Where the writer has stopped, if the caller has waited for that. */
   readonly replaces?: BranchStart["replaces"] | undefined;
+  /** Whether the option `restore` is `auto`, which takes neither a time nor a branch. */
+  readonly isAuto?: boolean | undefined;
+  /** For a trial, which only reports the loss. */
+  readonly acceptsLoss?: boolean | undefined;
 }
 
 /** A base, and the segments that lead from it to the point `number`. */
@@ -27,8 +33,10 @@ export interface RestorePath extends Link {
   readonly idTime: number;
   /** What the operator must learn if this path is restored. */
   readonly warnings: readonly string[];
-  /** Whether the backup has later points, to which no intact path leads. */
-  readonly isShort: boolean;
+  /** Why this path may lack writes that the request asks for. Only set with `acceptsLoss`. */
+  readonly loss: string | undefined;
+  /** What became of the tokens of this point, in its branch and in the default one. */
+  laterTokens(restored: TokenTable | undefined): AsyncIterable<LatestTokens>;
   /** One chunk for each part, from the part `from` on. */
   parts(from?: number): AsyncIterable<Uint8Array>;
   /** Leaves out the segments before the number `from`. */
@@ -37,7 +45,7 @@ export interface RestorePath extends Link {
 
 /**
  * The ways to restore a backup, best first. If reading a path finds damage, the next one avoids that object. Throws
- * `ClusterBackupError` when no path is left.
+ * `ClusterBackupError` when no path is left that leads to the requested point.
  */
 export async function* findPaths(root: Archive, request: PathRequest): AsyncIterable<RestorePath> {
   const { at, cluster, clock } = request;
@@ -62,26 +70,37 @@ export async function* findPaths(root: Archive, request: PathRequest): AsyncIter
     ...(found?.warnings ?? []),
     ...(request.branch === undefined ? othersThan(chosen, branches) : []),
   ];
+  const advice = request.isAuto ? ", and COTERIE_RESTORE to the backup's URL instead of auto" : "";
+  const later = branches.find(({ id, head }) => request.branch === undefined && id > chosen.id && !head);
+  const unreadable =
+    later &&
+    `Branch ${later.id} of ${root.url} cannot be read, and may have the latest writes. ${later.damage.values().next().value?.message ?? "Its objects are missing."} To restore without that branch, set restore.branch (COTERIE_RESTORE_BRANCH) to ${chosen.id}${advice}.`;
   const isExact = found?.isExact ?? chosen.holeUpTo(chosen.last) < (wanted?.number ?? 0);
   for (let point = wanted; point;) {
     const { branch, number, header } = point;
-    const isShort = point !== wanted || !isExact;
+    const reached = timeOfPoint(branches, chosen, point, clock.wall());
+    const isShort = (point !== wanted || !isExact) && reached !== at;
+    const restored = point;
     for await (const route of routesTo(branches, point)) {
-      const [time, cause] = [timeText(header.time), damage()[0]?.message];
-      if (isShort && found)
-        throw new ClusterBackupError(
-          `${cause ?? `${root.url} has a gap at that time.`} To restore the last point before that, set restore.at (COTERIE_RESTORE_AT) to ${time}.`,
-        );
-      const loss = `The restore has only reached ${time}, and lacks the later writes. The backup went on until ${timeText(chosen.head.header.time)} or longer. ${cause ?? "It has no full copy for that time."}`;
+      const [time, cause] = [timeText(reached), damage()[0]?.message];
+      const end = found
+        ? `and not ${timeText(at!)}`
+        : `although it went on until ${timeText(chosen.head.header.time)} or longer`;
+      const short = `${cause ?? `${root.url} has a gap.`} The backup can only be restored up to ${time}, ${end}. To accept the loss of the later writes, set restore.at (COTERIE_RESTORE_AT) to ${time}${advice}.`;
+      const loss = unreadable ?? (isShort ? short : found?.outage);
+      if (loss !== undefined && !request.acceptsLoss) throw new ClusterBackupError(loss);
       const detour = cause === undefined ? [] : [`${cause} The restore has reached ${time} without it.`];
       yield {
-        ...{ number, header, isShort, base: route.base },
+        ...{ number, header, loss, base: route.base },
         idTime: Math.max(header.time, ...branches.map(idTimeOf)),
         restoredAfter: {
           parent: placeOf(branch.id, point),
           replaces: request.replaces ?? { branch: usual.id, number: usual.last },
         },
-        warnings: [...(isShort ? [loss] : detour), ...notes],
+        warnings: [...(loss === undefined ? detour : [loss]), ...notes],
+        async *laterTokens(tokens) {
+          for (const one of new Set([chosen, usual])) yield await latestTokens(one, restored, tokens);
+        },
         parts: (from = 0) => readParts(route, from),
         segments: (from = 0) => readSegments(route, from),
       };

@@ -97,16 +97,29 @@ async function search({ branch, first, last }: Stretch, at: number): Promise<Lin
   return best;
 }
 
+/** The time that an operator must give to restore this point. It differs from the stored time if the clock was wrong. */
+export function timeOfPoint(branches: readonly Branch[], chosen: Branch, point: Point, wall: number): number {
+  const stretches = stretchesOf(branches, chosen, chosen.last);
+  const { branch, number, header } = point;
+  const index = stretches.findIndex(
+    (one) => one.branch.id === branch.id && one.first <= number && number <= one.last,
+  );
+  const jumps = stretches.map(({ jump }) => jump);
+  return (
+    header.time + (corrections(jumps, { at: header.time, wall, end: chosen.head!.header.time })[index] ?? 0)
+  );
+}
+
 /**
- * The point that comes closest to the time `at` without passing it. It is exact unless a gap or damage follows it. `wall` is the
- * current time. Throws `ClusterBackupError` if the backup begins later.
+ * The point that comes closest to the time `at` without passing it. It is exact unless a gap or damage follows it. `outage` is set
+ * if it may lack writes from before that time, because uploads had stopped. `wall` is the current time. Throws `ClusterBackupError` if the backup begins later.
  */
 export async function pointAt(
   branches: readonly Branch[],
   chosen: Branch,
   at: number,
   wall: number,
-): Promise<{ point: Point; isExact: boolean; warnings: string[] }> {
+): Promise<{ point: Point; isExact: boolean; outage: string | undefined; warnings: string[] }> {
   const stretches = stretchesOf(branches, chosen, chosen.last);
   const jumps = stretches.map(({ jump }) => jump);
   const added = corrections(jumps, { at, wall, end: chosen.head!.header.time });
@@ -151,11 +164,11 @@ export async function pointAt(
       `${doubt} For ${timeText(at)}, the restore has chosen the point of ${timeText(time)}. Check that it has the data that you expect.`,
     );
   const lateSince = rest?.branch === point.branch ? next?.header.lateSince : undefined;
-  if (lateSince !== undefined && at > Math.max(time, lateSince + added[index]!))
-    warnings.push(
-      `The backup has no restore point at ${timeText(at)}, because its uploads had stopped. The restore may lack writes after ${timeText(time)}. To get them, set restore.at (COTERIE_RESTORE_AT) to the next point, ${timeText(next!.header.time + added[index]!)}.`,
-    );
-  return { point, isExact: !isGap || isBeforeBranch || point.header.time === at, warnings };
+  const outage =
+    lateSince !== undefined && at > Math.max(time, lateSince + added[index]!)
+      ? `The backup has no restore point at ${timeText(at)}, because its uploads had stopped. Set restore.at (COTERIE_RESTORE_AT) to ${timeText(time)} for the point before that outage, or to ${timeText(next!.header.time + added[index]!)} for the point after it.`
+      : undefined;
+  return { point, isExact: !isGap || isBeforeBranch, outage, warnings };
 }
 
 /** The time spans that can be restored, by branch and oldest first. Notices missing segments, but reads only few objects. */

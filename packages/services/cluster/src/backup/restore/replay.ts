@@ -6,9 +6,11 @@ import {
 } from "@coterie/crdt-sync";
 import type { Host } from "@coterie/host";
 import { inTurns } from "@coterie/log-engine";
+import { pauseObjects, resumeAdvice } from "@coterie/objects/internal";
 import type { Queues } from "@coterie/queue";
 import type { RaftGroupsHandle } from "@coterie/raft";
 import { isReservedQueue } from "@coterie/service-blocks/internal";
+import type { Store } from "@coterie/store";
 import type { RecordLog } from "../../core/record.ts";
 import type { Release } from "../../core/release.ts";
 import { groupsOf, restoredCounts, type ShardCounts } from "../../core/shard-nodes.ts";
@@ -24,6 +26,7 @@ import type { RestoreSettings } from "../settings.ts";
 import type { RestorePath } from "./paths.ts";
 import type { RestoreFolder } from "./restore-folder.ts";
 import { RestoredState } from "./restored-state.ts";
+import { droppedTokensText, stillValid, withoutCreated } from "./restored-tokens.ts";
 
 export interface ReplayParts {
   readonly host: Host;
@@ -47,6 +50,23 @@ export const otherRestore = (): Error =>
   new ClusterBackupError(
     "The restore of another backup, or of a later time, into this folder was interrupted. Empty the folder.",
   );
+
+/** Whether the backup is of a cluster with another name, as with a copy for staging. A name may have been stored with quotes. */
+export function isOtherCluster({ options }: ReplayParts, cluster: string): boolean {
+  const plain = (name: string): string => name.replaceAll(/["']/g, "");
+  return plain(cluster) !== plain(options.cluster ?? "coterie");
+}
+
+/** The clients of the original cluster get no access to a copy, where their tokens could not be revoked together. */
+export function tokensOfCopy(
+  { tell }: ReplayParts,
+  cluster: string,
+  tokens: TokenTable | undefined,
+): TokenTable | undefined {
+  const text = droppedTokensText(tokens, undefined, `they belong to cluster ${cluster}`);
+  if (text !== undefined) tell(text, true);
+  return withoutCreated(tokens);
+}
 
 /** Restores one path of a continuous backup. Continues the work of an earlier try, if that lies on this path. */
 export class Replay implements AsyncDisposable {
@@ -89,7 +109,11 @@ export class Replay implements AsyncDisposable {
         restoredTime: idTime,
         isFromBackup: true,
       },
-      afterReplay: { time: header.time, pausesQueues: paused === true, restoredAfter },
+      afterReplay: {
+        time: header.time,
+        pausesQueues: paused ?? isOtherCluster(this.#parts, header.cluster),
+        restoredAfter,
+      },
     });
     if (header.services.includes("documents") && !skipsDocuments)
       this.#server = await serveDocuments(host, options.documents);
@@ -99,9 +123,22 @@ export class Replay implements AsyncDisposable {
     await this.#applySegments();
     for (const [group, state] of this.#states) state.demandIndex(header.ends[group]?.index ?? 0);
     await this.#mergeDocuments();
-    await origin.update({ restoredTokens: this.#tokens });
+    await origin.update({ restoredTokens: await this.#validTokens() });
     await folder.remove();
     for (const state of this.#states.values()) await state.beginLog(raft);
+  }
+
+  async #validTokens(): Promise<TokenTable | undefined> {
+    const { cluster } = this.#path.header;
+    let [tokens, why] = [this.#tokens, "the cluster no longer had them at the end of its backup"];
+    for await (const later of this.#path.laterTokens(this.#tokens)) {
+      tokens = stillValid(tokens, later);
+      if (!later.isCertain) why = "a missing or damaged object of the backup may have revoked them";
+    }
+    if (isOtherCluster(this.#parts, cluster)) return tokensOfCopy(this.#parts, cluster, tokens);
+    const text = droppedTokensText(this.#tokens, tokens, why);
+    if (text !== undefined) this.#parts.tell(text, true);
+    return tokens;
   }
 
   /** Resolves with whether all states are intact. */
@@ -275,13 +312,23 @@ export async function importDocument(
 /** Call this once all services have caught up. After a crash, call it again. */
 export async function finishReplay(
   { pausesQueues, restoredAfter }: AfterReplay,
-  parts: { readonly record: RecordLog; readonly queues: Queues | undefined },
+  parts: {
+    readonly host: Host;
+    readonly record: RecordLog;
+    readonly queues: Queues | undefined;
+    readonly store: Store | undefined;
+  },
   signal: AbortSignal,
 ): Promise<void> {
-  const { record, queues } = parts;
+  const { host, record, queues, store } = parts;
   const wait = { signal, timeoutMs: 2 ** 30 };
   if (pausesQueues && queues)
     for (const name of await queues.names(wait))
       if (!isReservedQueue(name)) await queues.existing(name).pause(wait);
+  if (pausesQueues && store) await pauseObjects(store, wait);
+  if (pausesQueues && (queues || store))
+    host.warn(
+      `The restored work is paused. Resume each queue with "npx @coterie/server jobs resume NAME". To resume alarms and workflows, ${resumeAdvice}`,
+    );
   if (restoredAfter) await record.propose({ type: "backup", writers: [], restoredAfter }, wait);
 }

@@ -9,7 +9,14 @@ import { awaitStop } from "../ownership/takeover.ts";
 import type { RestoreSettings } from "../settings.ts";
 import { findPaths } from "./paths.ts";
 import { noBase } from "./points.ts";
-import { importDocument, otherRestore, Replay, type ReplayParts } from "./replay.ts";
+import {
+  importDocument,
+  isOtherCluster,
+  otherRestore,
+  Replay,
+  type ReplayParts,
+  tokensOfCopy,
+} from "./replay.ts";
 import { RestoreFolder } from "./restore-folder.ts";
 
 /** Opens a backup for reading. It is read twice. */
@@ -36,7 +43,16 @@ async function restoreContinuous(settings: RestoreSettings, parts: ReplayParts):
   const name = options.cluster ?? "coterie";
   const asker = { clock, signal };
   const replaces = options.autoRestore ? await awaitStop(archive, name, asker, tell) : undefined;
-  for await (const path of findPaths(archive, { at, branch, cluster: name, clock, replaces })) {
+  const [isAuto, acceptsLoss] = [options.autoRestore !== undefined, settings.onLoss !== undefined];
+  for await (const path of findPaths(archive, {
+    at,
+    branch,
+    cluster: name,
+    clock,
+    replaces,
+    isAuto,
+    acceptsLoss,
+  })) {
     const { cluster, services, time, run, clusterVersion } = path.header;
     demandReadable(parts, path.header);
     if (!folder) {
@@ -54,7 +70,7 @@ async function restoreContinuous(settings: RestoreSettings, parts: ReplayParts):
       throw error;
     }
     for (const warning of path.warnings) tell(warning, true);
-    if (path.isShort) settings.onShort?.(path.warnings[0]!);
+    if (path.loss !== undefined) settings.onLoss?.(path.loss);
     return { cluster, services, takenAt: time, clusterVersion };
   }
   throw noBase(archive);
@@ -76,13 +92,15 @@ async function restoreFile(source: BackupSource, parts: ReplayParts): Promise<Fu
     },
   );
   demandReadable(parts, { services, counts, versions, clusterVersion });
-  if (origin.afterReplay) throw otherRestore();
+  if (origin.afterReplay?.restoredAfter) throw otherRestore();
+  const isCopy = isOtherCluster(parts, cluster);
   await origin.update({
     restored: services,
-    restoredTokens: tokens,
+    restoredTokens: isCopy ? tokensOfCopy(parts, cluster, tokens) : tokens,
     restoredCounts: counts,
     restoredTime: takenAt,
     isFromBackup: true,
+    afterReplay: isCopy ? { time: takenAt, pausesQueues: true, restoredAfter: undefined } : undefined,
   });
   await using documents = services.includes("documents")
     ? await serveDocuments(host, options.documents)

@@ -22,6 +22,7 @@ import { hasWrites } from "../ownership/own-writes.ts";
 import { type Fork, Ownership } from "../ownership/ownership.ts";
 import { placeOf } from "../ownership/policy.ts";
 import { progressTo } from "../progress.ts";
+import { digestOfTokens } from "../restore/restored-tokens.ts";
 import { Maintenance } from "../retention/maintenance.ts";
 import { BaseUpload } from "./base-upload.ts";
 import { ChangedDocuments } from "./changed-documents.ts";
@@ -349,6 +350,7 @@ export class Uploader implements Disposable {
       services: Object.keys(record.services),
       counts: countsOf(record.sharding),
       tokens: uploaded || isUnchanged || tokens !== this.#tokens ? record.tokens : undefined,
+      tokensDigest: digestOfTokens(record.tokens),
     };
     const waitedMs = moment.now - (writer.uploadedAt ?? Number.NEGATIVE_INFINITY);
     const isLate = waitedMs > this.#parts.settings.intervalMs + lateMs;

@@ -6,11 +6,13 @@ import type { ShardCounts } from "../../core/shard-nodes.ts";
 import type { TokenTable } from "../../core/token-table.ts";
 import { readFirstVoters, removeFirstVoters } from "../../legacy/first-voters.ts";
 
-/** What a node does after it has replayed a continuous backup, before any other node or client sees the data. */
+/** What a node does after it has restored a backup, before any other node or client sees the data. */
 export interface AfterReplay {
   /** The time of the restored point. */
   readonly time: number;
+  /** Also pauses alarms and workflows. */
   readonly pausesQueues: boolean;
+  /** Undefined for a backup file. */
   readonly restoredAfter: BackupRights["restoredAfter"];
 }
 
@@ -121,7 +123,7 @@ export class Origin {
     return this.#stored.restoredTokens;
   }
 
-  /** Set from the start of the restore of a continuous backup until these steps are done. */
+  /** Set from the start of a restore until these steps are done. The restore of a file needs them only for a pause. */
   get afterReplay(): AfterReplay | undefined {
     return this.#stored.afterReplay;
   }

@@ -80,7 +80,7 @@ test("a node that closes completes its backup, and each restore goes beyond all 
   t.like(await verifyBackup(third), { problems: [], restored: { keys: 1, messages: 1 } });
   const segments = join(backup.url, "branches/000003/log/000000000");
   truncateSync(join(segments, readdirSync(segments).at(-1)), 60);
-  t.regex(String((await verifyBackup(third)).problems), /is damaged.*has only reached/);
+  t.regex(String((await verifyBackup(third)).problems), /is damaged.*can only be restored up to/);
   await t.throwsAsync(verifyBackup({ ...backup, key: "x".repeat(32) }), { message: /another key/ });
 });
 

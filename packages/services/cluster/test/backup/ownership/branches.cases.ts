@@ -144,7 +144,7 @@ test("an old copy of a folder starts only once it is adopted, and writes nothing
   t.is(site.bucket.changes.length, changes);
 });
 
-test("a restore goes around a damaged full copy, and says where it ends if no path is left", async (t) => {
+test("a restore goes around a damaged full copy, and stops if no path is left, until the operator names the time", async (t) => {
   const { site } = await running();
   site.world.crash("a");
   await site.restore("b");
@@ -157,9 +157,10 @@ test("a restore goes around a damaged full copy, and says where it ends if no pa
   t.is(await site.read(), "fourth");
   t.regex(site.said, /is damaged.* without it/);
   site.bucket.objects.delete(lost);
-  t.is(await site.read(), "second");
-  const [, reached] = /has only reached (\S+), and lacks the later writes/.exec(site.said);
+  const { message } = await t.throwsAsync(site.read(), { code: "CLUSTER_BACKUP" });
+  const [, reached] = /set restore.at .* to (\S+Z)/.exec(message);
   await t.throwsAsync(site.read({ at }), { message: new RegExp(`set restore.at .* to ${reached}`) });
+  t.is(await site.read({ at: Date.parse(reached) }), "second");
 });
 
 for (const [what, errors, restarts] of [

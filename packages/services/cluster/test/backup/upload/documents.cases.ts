@@ -10,7 +10,7 @@ import {
   TestBucket,
   wallOf,
 } from "../../support/backups.ts";
-import { began, founders, sleep } from "../../support/nodes.ts";
+import { began, founders, greeting, sleep } from "../../support/nodes.ts";
 
 const names = [..."uvwxyz"];
 
@@ -155,7 +155,7 @@ test("a new leader uploads no unchanged document", async (t) => {
 });
 
 for (const restarts of [false, true])
-  test(`a restore warns only of a time within the bucket's outage${restarts ? ", also after a crash" : ""}`, async (t) => {
+  test(`a restore refuses only a time within the bucket's outage${restarts ? ", also after a crash" : ""}`, async (t) => {
     const bucket = new TestBucket();
     const nodes = await single("outage", backupTo(bucket));
     await put(nodes, "first");
@@ -169,11 +169,13 @@ for (const restarts of [false, true])
     bucket.before = () => {};
     if (restarts) await nodes.start("a", { founders: ["a"], ...backupTo(bucket) });
     await nodes.world.runFor(5_000);
-    const warns = async (at) => {
-      const lines = [];
-      await single("restored", { ...restoreFrom(bucket.copy(), { at }), log: (line) => lines.push(line) });
-      return lines.some((line) => /uploads had stopped.*may lack writes/.test(line));
-    };
-    t.true(await warns(within));
-    if (!restarts) t.false(await warns(idle));
+    const read = async (at) =>
+      (await single("restored", restoreFrom(bucket.copy(), { at }))).ask("a", greeting);
+    const { message } = await t.throwsAsync(read(within), {
+      code: "CLUSTER_BACKUP",
+      message: /uploads had stopped/,
+    });
+    const [before, after] = message.match(/\S+Z(?= for)/g).map(Date.parse);
+    t.deepEqual([await read(before), await read(after)], ["first", "second"]);
+    if (!restarts) t.is(await read(idle), "first");
   });

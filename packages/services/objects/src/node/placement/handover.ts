@@ -37,8 +37,9 @@ export class Handover {
     return this.#holds.size;
   }
 
+  /** A paused run starts no work, like a run that must move. Its alarm continues it. */
   movingOf(object: ActiveObject): Runtime["moving"] {
-    if (this.#registry.isLeaving) return "now";
+    if (this.#registry.isLeaving || this.#registry.pause?.isOn) return "now";
     const hold = this.#holds.get(object);
     if (hold === undefined) return undefined;
     return this.#parts.host.clock.now() < hold.startsUntil ? "soon" : "now";

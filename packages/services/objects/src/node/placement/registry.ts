@@ -7,6 +7,7 @@ import { listedMethodsMax, methodLengthMax } from "../../core/limits.ts";
 import { decodeMember, type Member, Placement } from "../../core/placement.ts";
 import { restMs } from "../../options.ts";
 import type { Parts } from "../parts.ts";
+import { Pause } from "../pause.ts";
 import type { Listing } from "../wiring.ts";
 import { checkCrashes } from "./crash-checks.ts";
 
@@ -27,6 +28,8 @@ export interface Ownership
     "isLeaving" | "isListed" | "owns" | "takes" | "isHome" | "hold" | "onMissingMethod"
   > {
   readonly placement: Pick<Placement, "members" | "isWorkflow" | "newest">;
+  /** Missing in a process that runs no objects. */
+  readonly pause?: Pause;
 }
 
 /**
@@ -42,6 +45,7 @@ export class Registry {
   disturbedAt: number;
   /** The sessions that the latest change of the list has removed while they were doubted. */
   crashed: readonly string[] = [];
+  readonly pause: Pause = new Pause();
   readonly #parts: Parts;
   readonly #onChange: () => void;
   readonly #changes: ChangeWaiter;
@@ -97,6 +101,7 @@ export class Registry {
       this.isStale = true;
       return;
     }
+    await this.pause.start(this.#parts, wait);
     await this.#registerFirst(wait);
     await this.#read(wait);
     void this.#follow(this.#parts.stopped, true);
