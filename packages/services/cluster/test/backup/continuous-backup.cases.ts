@@ -238,7 +238,11 @@ test("writes that stay faster than the bucket still get restore points", async (
   }
   t.true(nodes.world.node("a").metrics().backup_gaps_total > 2);
   const { to } = (await rangesOf(bucket.copy())).at(-1);
-  const last = Number(await greetingIn(bucket.copy()));
+  // The backup has later writes, but no full copy for them.
+  await t.throwsAsync(restored(bucket.copy()), {
+    message: new RegExp(`gap.* to ${new Date(to).toISOString()}`),
+  });
+  const last = Number(await (await restored(bucket.copy(), { at: to })).ask("a", greeting));
   t.true(last > 200);
   t.true(Math.abs(writtenAt[last] - to) < 200, "the point has the time of its data");
   bucket.before = () => {};
@@ -353,7 +357,11 @@ test("a swapped, truncated, missing or changed object is noticed, and so is a wr
       else copy.objects.delete(name);
       const expected = /damaged|missing|another backup|no complete backup/;
       t.regex(String(await problemsOf(copy).catch(String)), expected, `${name} is ${what}`);
-      if (name === log.at(-2)) t.is(await greetingIn(copy), "first", what);
+      const { message } = await t.throwsAsync(restored(copy), { code: "CLUSTER_BACKUP", message: expected });
+      if (name === log.at(-2)) {
+        const at = Date.parse(/RESTORE_AT\) to (\S+Z)/.exec(message)[1]);
+        t.is(await (await restored(copy, { at })).ask("a", greeting), "first", what);
+      }
       await t.throwsAsync(
         restored(copy, { at: wallOf(nodes) }),
         { code: "CLUSTER_BACKUP", message: expected },

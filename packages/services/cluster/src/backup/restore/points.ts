@@ -34,6 +34,8 @@ interface Stretch {
 
 /** Segments of the first format do not list the clock's jumps. So a search looks this far beyond a later time. */
 const lookAhead = 64;
+/** With the default interval, any point may be this much older than the requested time. */
+const usualGapMs = 500;
 
 export const noBase = ({ url }: Archive): Error =>
   new ClusterBackupError(
@@ -165,7 +167,7 @@ export async function pointAt(
     );
   const lateSince = rest?.branch === point.branch ? next?.header.lateSince : undefined;
   const outage =
-    lateSince !== undefined && at > Math.max(time, lateSince + added[index]!)
+    lateSince !== undefined && at > Math.max(time, lateSince + added[index]!) + usualGapMs
       ? `The backup has no restore point at ${timeText(at)}, because its uploads had stopped. Set restore.at (COTERIE_RESTORE_AT) to ${timeText(time)} for the point before that outage, or to ${timeText(next!.header.time + added[index]!)} for the point after it.`
       : undefined;
   return { point, isExact: !isGap || isBeforeBranch, outage, warnings };
