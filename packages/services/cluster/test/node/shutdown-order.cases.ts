@@ -60,6 +60,13 @@ async function useAll(node, watch) {
   watch("store", others.store, Symbol.asyncDispose);
 }
 
+/** Lets the node believe that its clients can go to another one. */
+function closeWithPeer(node) {
+  const [own] = node.membership.alive();
+  node.membership.alive = () => [own, { ...own, id: "b" }];
+  return node.close();
+}
+
 const allKeepers = Array(4).fill("keeper");
 const front = ["refuse clients", "NodeGateway", ...allKeepers];
 const work = ["drain tasks", "drain objects", "tasks", "queues", "NodeBackups", "objects"];
@@ -68,7 +75,7 @@ const base = ["TokenKeeper", "meter", "groups", "DecisionLog", "host"];
 test.serial(
   "shutdown: clients go first, then keepers, running work, services, groups and the host",
   async (t) => {
-    const steps = await stepsOf(t, (node, watch) => useAll(node, watch).then(() => node.close()));
+    const steps = await stepsOf(t, (node, watch) => useAll(node, watch).then(() => closeWithPeer(node)));
     t.deepEqual(steps, [...front, ...work, "ShardKeeper", "store", ...base]);
   },
 );
@@ -77,10 +84,21 @@ test.serial("shutdown: a shared node serves its machine until its own work has e
   const steps = await stepsOf(t, async (node, watch) => {
     await useAll(node, watch);
     node.gateway.share(() => {});
-    await node.close();
+    await closeWithPeer(node);
   });
   t.deepEqual(steps, [
     "refuse clients",
+    ...allKeepers,
+    ...work.toSpliced(2, 0, "NodeGateway"),
+    "ShardKeeper",
+    "store",
+    ...base,
+  ]);
+});
+
+test.serial("shutdown: a sole node serves all clients until its own work has ended", async (t) => {
+  const steps = await stepsOf(t, (node, watch) => useAll(node, watch).then(() => node.close()));
+  t.deepEqual(steps, [
     ...allKeepers,
     ...work.toSpliced(2, 0, "NodeGateway"),
     "ShardKeeper",
@@ -98,8 +116,8 @@ test.serial("shutdown: the groups and the host close although running work throw
 
 test.serial("shutdown: a node that fails to join closes in the usual order", async (t) => {
   replace(t, ClusterNode.prototype, "join", () => Promise.reject(new Error("Broken.")));
-  const noWork = ["drain objects", "NodeBackups", "objects", "ShardKeeper"];
-  t.deepEqual(await stepsOf(t, t.fail), [...front, ...noWork, ...base, "Broken."]);
+  const noWork = ["drain objects", "NodeGateway", "NodeBackups", "objects", "ShardKeeper"];
+  t.deepEqual(await stepsOf(t, t.fail), [...allKeepers, ...noWork, ...base, "Broken."]);
 });
 
 test.serial(

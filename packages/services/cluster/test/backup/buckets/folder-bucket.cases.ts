@@ -77,7 +77,8 @@ test("a node that closes completes its backup, and each restore goes beyond all 
     [1, 2, 3],
   );
   const third = { ...backup, branch: 3 };
-  t.like(await verifyBackup(third), { problems: [], restored: { keys: 1, messages: 1 } });
+  // The second key holds the pause.
+  t.like(await verifyBackup(third), { problems: [], restored: { keys: 2, messages: 1 } });
   const segments = join(backup.url, "branches/000003/log/000000000");
   truncateSync(join(segments, readdirSync(segments).at(-1)), 60);
   t.regex(String((await verifyBackup(third)).problems), /is damaged.*can only be restored up to/);
