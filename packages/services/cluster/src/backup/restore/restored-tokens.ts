@@ -75,5 +75,5 @@ export function droppedTokensText(
     .map(({ name }) => name);
   if (names.length === 0) return undefined;
   const more = names.length > 10 ? ` and ${names.length - 10} more` : "";
-  return `The restore leaves out the tokens ${names.slice(0, 10).join(", ")}${more}, because ${why}. If a client needs one, run "npx @coterie/server tokens create" on this node's machine, or set COTERIE_TOKENS.`;
+  return `The restore leaves out the tokens ${names.slice(0, 10).join(", ")}${more}, because ${why}. Give their clients new tokens. If no token is left, start the node with COTERIE_TOKENS, or call cluster.tokens.create in its program.`;
 }

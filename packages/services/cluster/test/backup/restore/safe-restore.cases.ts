@@ -110,6 +110,8 @@ for (const isRevoked of [false, true])
     for (const name of lost) site.bucket.objects.delete(name);
     await site.restore("b", { at: namedTime(await t.throwsAsync(site.read({ at }))) });
     t.deepEqual(await tokensOf(site, "b"), isRevoked ? [] : ["web"]);
+    await site.nodes.ask("b", ({ tokens }) => tokens.create({ name: "new", scopes: ["all"] }));
+    t.true((await tokensOf(site, "b")).includes("new"));
   });
 
 test("the latest tokens are found in a backup whose segments have no digest", async (t) => {
