@@ -46,6 +46,8 @@ export interface GatewayParts {
   readonly readers: ReaderTokens;
   readonly inspector: () => Inspector;
   readonly usesStore: () => boolean;
+  /** A sole node still serves clients while it closes. */
+  readonly isClosing: () => boolean;
   readonly serviceList: ServiceList;
   /** Resolves with a service once this node has caught up with it. */
   readonly service: (name: string, wait: Wait) => Promise<AsyncDisposable>;
@@ -181,7 +183,7 @@ export class NodeGateway implements Disposable {
           gateway: this.gateway,
           diskTrouble: () => this.#diskTrouble,
           dataRequests: this.#dataRequests,
-          ending: () => this.#refusal,
+          ending: () => this.#refusal ?? (this.#parts.isClosing() ? this.#stopping() : undefined),
         }),
     );
     return this.#http;
@@ -287,8 +289,12 @@ export class NodeGateway implements Disposable {
   }
 
   #refuse(): Error {
-    this.#refusal ??= new StoppedError(`Node ${this.#parts.cluster.host.id} is stopping.`);
+    this.#refusal ??= this.#stopping();
     return this.#refusal;
+  }
+
+  #stopping(): Error {
+    return new StoppedError(`Node ${this.#parts.cluster.host.id} is stopping.`);
   }
 
   /** Answers the open calls of a leaving node, and sends their callers to other nodes. Call it before the groups drop the node. */

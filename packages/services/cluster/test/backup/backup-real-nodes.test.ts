@@ -79,7 +79,8 @@ test.serial("a recovery says whether the backup is ahead of the survivor [slow]"
 test("a shared node with a backup never runs in a process that lacks the option [slow]", async (t) => {
   const root = temporaryFolder(t);
   const backup = { url: join(root, "backup"), key: "7f3c9e1b5a8d2c4e6f0a1b3d5c7e9f2a" };
-  const open = (options = {}) => openCluster({ directory: join(root, "data"), log: () => {}, ...options });
+  const open = (options = {}) =>
+    openCluster({ directory: join(root, "data"), log: () => {}, backup: false, ...options });
   {
     await using _ = await open();
     await t.throwsAsync(open({ backup }), { code: "HOST_FOLDER_IN_USE", message: /makes no backup/ });
