@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { adoptFolder } from "@coterie/host";
 import { freePort, temporaryFolder, until } from "@coterie/test-support";
 import test from "ava";
-import { openCluster, recoverCluster } from "../../src/index.ts";
+import { openCluster, recoverCluster, verifyBackup } from "../../src/index.ts";
 
 const warnings: string[] = [];
 process.removeAllListeners("warning").on("warning", ({ message }) => warnings.push(message));
@@ -93,4 +93,17 @@ test("a shared node with a backup never runs in a process that lacks the option 
   await using next = await open({ backup });
   await store.put("key", "kept");
   t.is(next.host.id, next.status().id);
+});
+
+test("verifyBackup reports no dropped tokens for a cluster with its own name [slow]", async (t) => {
+  const root = temporaryFolder(t);
+  const backup = { url: join(root, "backup"), key: "7f3c9e1b5a8d2c4e6f0a1b3d5c7e9f2a" };
+  const directory = join(root, "data");
+  {
+    await using cluster = await openCluster({ directory, cluster: "shop", log: () => {}, backup });
+    await cluster.tokens.create({ name: "web", scopes: ["all"] });
+  }
+  const lines: string[] = [];
+  t.like(await verifyBackup({ ...backup, log: (line) => lines.push(line) }), { problems: [] });
+  t.notRegex(lines.join(), /tokens/);
 });

@@ -95,7 +95,7 @@ export class Replay implements AsyncDisposable {
     );
   }
 
-  async run({ paused, skipsDocuments }: RestoreSettings): Promise<void> {
+  async run({ paused, skipsDocuments, onLoss }: RestoreSettings): Promise<void> {
     const { host, raft, origin, options, tell } = this.#parts;
     const [folder, { base, number, header, restoredAfter, idTime }] = [this.#folder, this.#path];
     if ((folder.checkpoint.merged ?? 0) > number) throw otherRestore();
@@ -123,19 +123,21 @@ export class Replay implements AsyncDisposable {
     await this.#applySegments();
     for (const [group, state] of this.#states) state.demandIndex(header.ends[group]?.index ?? 0);
     await this.#mergeDocuments();
-    await origin.update({ restoredTokens: await this.#validTokens() });
+    // A trial serves no client, and may have any cluster name.
+    const isCopy = !onLoss && isOtherCluster(this.#parts, header.cluster);
+    await origin.update({ restoredTokens: await this.#validTokens(isCopy) });
     await folder.remove();
     for (const state of this.#states.values()) await state.beginLog(raft);
   }
 
-  async #validTokens(): Promise<TokenTable | undefined> {
+  async #validTokens(isCopy: boolean): Promise<TokenTable | undefined> {
     const { cluster } = this.#path.header;
     let [tokens, why] = [this.#tokens, "the cluster no longer had them at the end of its backup"];
     for await (const later of this.#path.laterTokens(this.#tokens)) {
       tokens = stillValid(tokens, later);
       if (!later.isCertain) why = "a missing or damaged object of the backup may have revoked them";
     }
-    if (isOtherCluster(this.#parts, cluster)) return tokensOfCopy(this.#parts, cluster, tokens);
+    if (isCopy) return tokensOfCopy(this.#parts, cluster, tokens);
     const text = droppedTokensText(this.#tokens, tokens, why);
     if (text !== undefined) this.#parts.tell(text, true);
     return tokens;
