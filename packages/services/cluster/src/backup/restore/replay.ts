@@ -7,7 +7,7 @@ import {
 import type { Host } from "@coterie/host";
 import { inTurns } from "@coterie/log-engine";
 import { pauseObjects, resumeAdvice } from "@coterie/objects/internal";
-import type { Queues } from "@coterie/queue";
+import { QueueElsewhereError, type Queues } from "@coterie/queue";
 import type { RaftGroupsHandle } from "@coterie/raft";
 import { isReservedQueue } from "@coterie/service-blocks/internal";
 import type { Store } from "@coterie/store";
@@ -326,7 +326,14 @@ export async function finishReplay(
   const wait = { signal, timeoutMs: 2 ** 30 };
   if (pausesQueues && queues)
     for (const name of await queues.names(wait))
-      if (!isReservedQueue(name)) await queues.existing(name).pause(wait);
+      try {
+        if (!isReservedQueue(name)) await queues.existing(name).pause(wait);
+      } catch (error) {
+        if (!(error instanceof QueueElsewhereError)) throw error;
+        host.warn(
+          `The restore cannot pause ${name}. Its messages are forwarded whenever the option queues.clusters names their cluster.`,
+        );
+      }
   if (pausesQueues && store) await pauseObjects(store, wait);
   if (pausesQueues && (queues || store))
     host.warn(

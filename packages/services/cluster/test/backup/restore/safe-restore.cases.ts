@@ -210,3 +210,22 @@ for (const how of ["the same name", "another name and paused: false"])
     await site.world.runFor(15_000);
     t.deepEqual([done.sort(), await tokensOf(site, "b")], [all, isCopy ? [] : ["web"]]);
   });
+
+test("a paused restore keeps the messages for another cluster, whose queue cannot be paused", async (t) => {
+  const { site } = await running(() => ({
+    queues: { cluster: "paris", clusters: { berlin: { nodes: ["d"] } } },
+  }));
+  const names = ["mails@berlin", "orders"];
+  await site.nodes.ask("a", async (node) => {
+    for (const name of names) await (await (await node.queues()).open(name)).put("hello");
+  });
+  await site.write("a", "second");
+  site.world.crash("a");
+  await site.restore("b", {}, { ...withoutBackup, cluster: "staging" });
+  const counts = await site.nodes.ask("b", async (node) => {
+    const queues = await node.queues();
+    return Promise.all(names.map((name) => queues.existing(name).counts()));
+  });
+  t.like(counts, [{ ready: 1 }, { ready: 1, isPaused: true }]);
+  t.regex(site.nodes.warnings.join(), /cannot pause mails@berlin/);
+});
