@@ -108,6 +108,13 @@ export const hasBackup = (
   env: Environment = process.env,
 ): boolean => options !== false && (options ?? variable(env, "COTERIE_BACKUP_URL")) !== undefined;
 
+/** Where a node with this option makes its continuous backup, in one spelling. Undefined if it makes none. */
+export function backupUrl(options: BackupOptions | false | undefined): string | undefined {
+  if (!hasBackup(options)) return undefined;
+  const url = urlOf(options || {}, process.env);
+  return (folderAt(url) ?? url).replace(/\/+$/, "");
+}
+
 /** A node with a key but no URL would seem to make a backup. A restore may use the key alone. Throws `ClusterOptionError`. */
 export function refuseKeyWithoutUrl(
   options: BackupOptions | false | undefined,

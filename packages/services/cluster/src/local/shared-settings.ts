@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import { splitList, warnOfSetting } from "@coterie/node-kit";
 import { FolderInUseError } from "@coterie/storage";
-import { hasBackup } from "../backup/settings.ts";
+import { backupUrl } from "../backup/settings.ts";
 import type { ClusterOptions } from "../cluster-options.ts";
 import { givenSettings } from "../settings/settings.ts";
 
@@ -22,7 +22,7 @@ export interface SharedSettings {
   /** Also true for a node with certificates. */
   readonly hasSecret: boolean;
   readonly hasTokens: boolean;
-  readonly hasBackup?: boolean;
+  readonly backupUrl?: string | undefined;
   /** A process that takes over uses these where it has none of its own. */
   readonly options: Pick<
     ClusterOptions,
@@ -56,7 +56,7 @@ export function sharedSettings(options: ClusterOptions, id: string, cluster: str
     pid: process.pid,
     hasSecret: Boolean(secret || certificates),
     hasTokens: hasTokens(options),
-    hasBackup: hasBackup(options.backup),
+    backupUrl: backupUrl(options.backup),
     options: all,
   };
 }
@@ -81,15 +81,17 @@ export function demandSameNode(directory: string, options: ClusterOptions, runni
     );
   }
   if ((given.secret || given.certificates) && !running.hasSecret) refuse("which has no secret");
-  if (hasBackup(options.backup) && !running.hasBackup) refuse("which makes no backup (COTERIE_BACKUP_URL)");
+  const url = backupUrl(options.backup);
+  if (url !== undefined && url !== running.backupUrl)
+    refuse(`which makes no backup at ${url} (COTERIE_BACKUP_URL)`);
 }
 
 /** The setting without which this process must not continue the node, if it lacks one. */
 export function missingForTakeover(options: ClusterOptions, former: SharedSettings): string | undefined {
   const given = givenSettings(options);
   if (former.hasSecret && !given.secret && !given.certificates) return "the secret";
-  return former.hasBackup && !hasBackup(options.backup)
-    ? "the option backup (COTERIE_BACKUP_URL)"
+  return former.backupUrl !== undefined && former.backupUrl !== backupUrl(options.backup)
+    ? `the option backup (COTERIE_BACKUP_URL) with ${former.backupUrl}`
     : undefined;
 }
 

@@ -86,11 +86,15 @@ test("a shared node with a backup never runs in a process that lacks the option 
     await t.throwsAsync(open({ backup }), { code: "HOST_FOLDER_IN_USE", message: /makes no backup/ });
   }
   await using owner = await open({ backup });
+  await t.throwsAsync(open({ backup: { ...backup, url: join(root, "other") } }), {
+    code: "HOST_FOLDER_IN_USE",
+    message: /makes no backup at .*other/,
+  });
   await using script = await open();
   const store = await script.store();
   await owner.close();
   await t.throwsAsync(store.put("key", "lost", { timeoutMs: 1_000 }));
-  await using next = await open({ backup });
+  await using next = await open({ backup: { ...backup, url: `${backup.url}/` } });
   await store.put("key", "kept");
   t.is(next.host.id, next.status().id);
 });
