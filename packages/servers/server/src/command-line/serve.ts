@@ -55,7 +55,7 @@ export function serveCommand(program: Command): void {
       ),
     )
     .addOption(new Option("--restore-branch <number>", "the branch to restore, as list-backup shows it"))
-    .option("--restore-paused", "for a continuous backup: pause all queues until jobs resume")
+    .option("--restore-paused", "for a continuous backup: pause queues, alarms and workflows")
     .addHelpText("after", help(program.name()))
     .action(async (flags) =>
       (await import("../commands/nodes/serve.ts")).serve(flags, program.version() ?? ""),
