@@ -124,7 +124,7 @@ function checkState({ state }) {
       }
       if (queue.settings.deadLetterExchange !== undefined)
         for (const { expiresAt, returns } of messages)
-          ok(returns > 0 || expiresAt > state.time, "no expired message waits behind another");
+          ok(returns > 0 || expiresAt > state.expiryTime, "no expired message waits behind another");
       const { lengthMax, bytesMax, overflow } = queue.settings;
       ok(
         overflow !== "drop-head" || queue.isStream || (queue.size <= lengthMax && queue.bytes <= bytesMax),

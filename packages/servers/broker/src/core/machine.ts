@@ -5,6 +5,7 @@ import {
   type Urgency,
   values,
 } from "@coterie/state-machine";
+import { convertToRules6 } from "../legacy/before-rules-6.ts";
 import { expire, processChanges } from "./delivery/delivering.ts";
 import { type Entry, entries } from "./entries.ts";
 import type { ClientOutput, Node } from "./model.ts";
@@ -49,14 +50,13 @@ export abstract class BrokerMachine {
   apply(entry: Entry, { time }: LogPosition): null {
     const { state } = this;
     if (entry.rules !== undefined) {
+      if (state.rules < 6 && entry.rules >= 6) convertToRules6(state);
       state.rules = Math.max(state.rules, entry.rules);
       // A member that is restored from a snapshot sets its timers by the new rules, so the others must do the same.
       if (entry.rules >= 2) state.scheduleAll();
       return null;
     }
-    state.time = time;
-    state.wall = Math.max(state.wall, entry.wall);
-    if (state.rules >= 2) state.wallOffset = Math.max(state.wallOffset, Math.floor(entry.wall - time));
+    state.advance(time, entry.wall);
     const node = this.#senderOf(entry);
     for (const other of state.nodes.values())
       if (!other.isOver && other.expiresAt <= time) endNode(state, other);
@@ -100,7 +100,7 @@ export abstract class BrokerMachine {
       if (queue === undefined) return;
       if (queue.consumers.size === 0 && queue.usedAt + queue.settings.expiresMs <= state.time)
         deleteQueue(state, queue);
-      else expire(state, queue, state.time);
+      else expire(state, queue, state.expiryTime);
       if (!queue.isDeleted) state.schedule(queue);
     }
   }

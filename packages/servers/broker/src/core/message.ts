@@ -11,7 +11,7 @@ export interface Message {
   /** The position in the queue, which does not change when the message is requeued. */
   readonly position: number;
   readonly priority: number;
-  /** The log time at which the message expires. Infinity: never. */
+  /** When the message expires, by `State.expiryTime`. Infinity: never. */
   readonly expiresAt: number;
   /** How often the message was delivered without being acknowledged. */
   readonly returns: number;

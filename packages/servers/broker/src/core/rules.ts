@@ -11,11 +11,13 @@ import type { Value } from "../amqp/table.ts";
  * permissions and policies, streams, and consistent-hash exchanges. Version 4 keeps transient queues and exchanges when one of
  * several nodes ends. Version 5 checks each message's expiry before its delivery, validates a transaction as a whole, shares a
  * channel's prefetch count among its queues, and looks for a cycle only among the deaths since a message was published.
+ * Version 6 counts downtime towards a message's TTL, tells dots from slashes in MQTT topics, and keeps a transaction's
+ * acknowledgements through `basic.recover`.
  */
-export const latestRules = 5;
+export const latestRules = 6;
 
 /** The rules that every node knows. A node activates them before it writes any other entry, even if other nodes are down. */
-export const rulesFloor = 5;
+export const rulesFloor = 6;
 
 /** A count in a header. RabbitMQ uses 64 bits. */
 export function countValue(rules: number, count: number): Value {

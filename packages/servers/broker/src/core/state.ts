@@ -33,6 +33,8 @@ export class State {
   wall = 0;
   /** The most that a node's clock has been ahead of log time. Log time stops without a leader, but delays must go on. */
   wallOffset = 0;
+  /** How much `wallOffset` has grown since version 6 of the rules. Earlier messages thus keep the time that they had left. */
+  expiryOffset = 0;
   /** The version of the broker's rules that applies: see `latestRules`. */
   rules = 0;
   readonly nodes: Map<string, Node> = new Map();
@@ -70,6 +72,24 @@ export class State {
     return vhost;
   }
 
+  /** The clock by which messages expire. Unlike log time, it goes on while the broker is down. */
+  get expiryTime(): number {
+    return this.time + this.expiryOffset;
+  }
+
+  /** Advances the clocks to those of an entry. */
+  advance(time: number, wall: number): void {
+    this.time = time;
+    this.wall = Math.max(this.wall, wall);
+    const growth = Math.floor(wall - time) - this.wallOffset;
+    if (this.rules < 2 || growth <= 0) return;
+    this.wallOffset += growth;
+    if (this.rules < 6) return;
+    this.expiryOffset += growth;
+    // Timers are in log time, because an unused queue must not expire while its clients cannot connect.
+    this.scheduleAll();
+  }
+
   /** The log time at which the next queue timer, delayed message or MQTT session is due. */
   get nextDue(): number {
     return Math.min(
@@ -104,7 +124,7 @@ export class State {
     const at = queue.isStream
       ? streamDueAt(queue)
       : Math.min(
-          this.nextToExpire(queue)?.expiresAt ?? Number.POSITIVE_INFINITY,
+          (this.nextToExpire(queue)?.expiresAt ?? Number.POSITIVE_INFINITY) - this.expiryOffset,
           isUsed ? Number.POSITIVE_INFINITY : queue.usedAt + queue.settings.expiresMs,
         );
     if (at === queue.dueAt) return;

@@ -82,6 +82,8 @@ export class Harness {
   readonly output: RecordedOutput = new RecordedOutput();
   readonly machine: MemoryMachine | DiskMachine;
   time = 0;
+  /** How long log time has stood still. */
+  downtime = 0;
   #index = 0;
   readonly #numbers: Map<string, number> = new Map();
 
@@ -99,7 +101,8 @@ export class Harness {
     const number = (this.#numbers.get(`${node}${life}`) ?? 0) + 1;
     this.#numbers.set(`${node}${life}`, number);
     const { machine, time } = this;
-    const entry = machine.commands.encode({ node, life, number, wall: 1_000_000 + time, operations });
+    const wall = 1_000_000 + time + this.downtime;
+    const entry = machine.commands.encode({ node, life, number, wall, operations });
     const from = this.output.lines.length;
     machine.apply(machine.commands.decode(entry), { index: ++this.#index, time });
     return this.output.lines.slice(from);

@@ -72,7 +72,7 @@ export function get(state: State, channel: Channel, { queue: name, noAck }: Argu
     );
   queue.usedAt = state.time;
   state.changedQueues.add(queue);
-  expire(state, queue, state.time);
+  expire(state, queue, state.expiryTime);
   if (queue.size === 0) return state.output.send(connection, number, "basic.get-empty", {});
   const message = queue.shift();
   const tag = ++channel.lastTag;

@@ -32,11 +32,11 @@ export function processChanges(state: State): void {
   for (const queue of state.changedQueues) {
     state.changedQueues.delete(queue);
     if (queue.isDeleted) continue;
-    expire(state, queue, state.time - 1);
+    expire(state, queue, state.expiryTime - 1);
     if (queue.isStream) deliverStream(state, queue);
     else deliverAll(state, queue);
     // Expires messages again after the deliveries, because a message with a TTL of 0 is delivered at once or not at all.
-    expire(state, queue, state.time);
+    expire(state, queue, state.expiryTime);
     dropExcess(state, queue);
     state.schedule(queue);
   }
@@ -65,7 +65,7 @@ function deliverAll(state: State, queue: Queue): void {
     if (!canReceive(consumer)) continue;
     deliver(state, queue, consumer, queue.shift());
     markReady(state, consumer);
-    if (state.rules >= 5) expire(state, queue, state.time - 1);
+    if (state.rules >= 5) expire(state, queue, state.expiryTime - 1);
   }
 }
 

@@ -21,7 +21,7 @@ export interface Session {
 }
 
 export interface RetainedMessage extends Content {
-  /** Log time. Infinity: never. */
+  /** By `State.expiryTime`. Infinity: never. */
   readonly expiresAt: number;
 }
 

@@ -23,7 +23,7 @@ export function retain(state: State, vhost: Vhost, key: string, content: Content
     // Copies, because the bytes of an operation belong to the log.
     properties: new Uint8Array(writeProperties({ ...known, headers })),
     body: new Uint8Array(content.body),
-    expiresAt: state.time + expiryOf(known),
+    expiresAt: state.expiryTime + expiryOf(known),
   };
   const fits = (): boolean =>
     mqtt.retainedBytes + retainedSize(key, message) - retainedSize(key, mqtt.retained.get(vhost)?.get(key)) <=
@@ -34,10 +34,10 @@ export function retain(state: State, vhost: Vhost, key: string, content: Content
   return true;
 }
 
-function discardExpired({ mqtt, time }: State): void {
+function discardExpired({ mqtt, expiryTime }: State): void {
   for (const [vhost, messages] of mqtt.retained)
     for (const [key, { expiresAt }] of messages.toArray())
-      if (expiresAt <= time) mqtt.setRetained(vhost, key, undefined);
+      if (expiresAt <= expiryTime) mqtt.setRetained(vhost, key, undefined);
 }
 
 /** Adds the retained messages that match a binding key to a queue. */
@@ -49,8 +49,8 @@ export function enqueueRetained(state: State, queue: Queue, pattern: string): vo
   const candidates = state.mqtt.retained.get(queue.vhost)?.entries(prefix) ?? [];
   for (const [key, { expiresAt, ...content }] of candidates) {
     if (prefix === pattern ? key !== pattern : !key.startsWith(prefix)) return;
-    if (expiresAt <= state.time || topics.match(key).length === 0) continue;
-    const about = { expiryMs: expiresAt - state.time, priority: 0 };
+    if (expiresAt <= state.expiryTime || topics.match(key).length === 0) continue;
+    const about = { expiryMs: expiresAt - state.expiryTime, priority: 0 };
     enqueue(state, queue, { exchange: mqttExchange, key, ...content }, about);
   }
 }

@@ -32,7 +32,7 @@ export function move(
     queue.shift();
     moved++;
     // A message gets a new TTL in the target queue, which must not revive an expired one.
-    if (state.rules >= 5) expire(state, queue, state.time);
+    if (state.rules >= 5) expire(state, queue, state.expiryTime);
   }
   state.changedQueues.add(queue);
   return moved;

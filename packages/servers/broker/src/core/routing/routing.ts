@@ -67,7 +67,7 @@ export function enqueue(
       properties,
       body,
       priority: Math.min(priority, priorityMax),
-      expiresAt: isStream ? Number.POSITIVE_INFINITY : state.time + Math.min(ttlMs, expiryMs),
+      expiresAt: isStream ? Number.POSITIVE_INFINITY : state.expiryTime + Math.min(ttlMs, expiryMs),
       returns: 0,
       failures: 0,
       blindKeys: isStream ? undefined : blindKeys,

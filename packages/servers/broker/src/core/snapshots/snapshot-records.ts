@@ -19,6 +19,8 @@ interface SnapshotHeader {
   readonly wallOffset?: number;
   /** Since version 3 of the rules. */
   readonly access?: StoredAccess;
+  /** Since version 6 of the rules. */
+  readonly expiryOffset?: number;
 }
 
 /** Identifies a channel. Channel 0 is the connection itself. */

@@ -135,7 +135,8 @@ export class Proposer {
         // Even an empty entry needs these rules: by older ones, it would delete the transient queues of the node's last process.
         if (this.#machine.state.rules < rulesFloor)
           await this.#log.propose(rulesEntry(rulesFloor), { signal });
-        await this.#log.propose(entry, { signal });
+        // After a long wait for a leader, the time of the first attempt would let expired messages be delivered.
+        await this.#log.propose({ ...entry, wall: clock.wall() }, { signal });
         if (!this.#machine.hasApplied(entry)) await earlier;
       } catch (error) {
         if (error instanceof StoppedError) return;

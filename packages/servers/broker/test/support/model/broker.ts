@@ -34,7 +34,7 @@ export class BrokerModel extends Queues {
       const isUnused = queue.consumers.length === 0 && queue.usedAt + queue.expiresMs <= time;
       this.reach("an unused queue expires", isUnused);
       if (isUnused) this.#deleteQueue(queue);
-      else this.expire(queue, time);
+      else this.expire(queue, this.now);
     }
     this.settle();
     this.publishDelayed();
@@ -240,7 +240,7 @@ export class BrokerModel extends Queues {
         refuseIf(queue.type === "stream", 540);
         queue.usedAt = this.time;
         this.changed.add(queue);
-        this.expire(queue, this.time);
+        this.expire(queue, this.now);
         const message = queue.messages.shift();
         if (message === undefined) this.send(channel, "basic.get-empty");
         else this.hand(channel, "basic.get-ok", { messages: queue.messages.length }, queue, message, args);
@@ -318,7 +318,7 @@ export class BrokerModel extends Queues {
           messages++
         ) {
           queue.messages.shift();
-          this.expire(queue, this.time);
+          this.expire(queue, this.now);
         }
         this.changed.add(queue);
         answer({ messages });

@@ -66,7 +66,7 @@ export class Queues {
       priority: Math.min(message.priority, queue.priorityMax),
       position: ++queue.lastPosition,
       addedAt: this.time,
-      expiresAt: queue.type === "stream" ? never : this.time + lifeMs,
+      expiresAt: queue.type === "stream" ? never : this.now + lifeMs,
       returns: 0,
       blindKeys: queue.type === "stream" ? [] : message.blindKeys,
     });
@@ -92,7 +92,7 @@ export class Queues {
         properties: withHeaders(properties, ["x-delay", -delayMs]),
         priority: properties.priority ?? 0,
       };
-      this.delayed.push({ vhost, name, keys, message: delayed, at: this.time + this.wallOffset + delayMs });
+      this.delayed.push({ vhost, name, keys, message: delayed, at: this.now + delayMs });
     }
     return { queues, isDelayed: delaying.length > 0 };
   }
@@ -165,10 +165,15 @@ export class Queues {
     return Math.ceil(((queue.messages[0]?.addedAt ?? never) + queue.ageMsMax) / 1_000) * 1_000;
   }
 
+  /** TTLs and delays follow the nodes' clocks. */
+  get now() {
+    return this.time + this.wallOffset;
+  }
+
   dueAt(queue) {
     if (queue.type === "stream") return Math.max(this.#removalAt(queue), queue.usedAt + 1);
     const unusedAt = queue.consumers.length > 0 ? never : queue.usedAt + queue.expiresMs;
-    return Math.min(unusedAt, this.#nextToExpire(queue)?.expiresAt ?? never);
+    return Math.min(unusedAt, (this.#nextToExpire(queue)?.expiresAt ?? never) - this.wallOffset);
   }
 
   expire(queue, by) {
@@ -235,7 +240,7 @@ export class Queues {
       this.reach("consumers take turns", queue.turns.length > 0);
       this.#deliver(queue, consumer, queue.messages.shift());
       this.queueUp(consumer);
-      this.expire(queue, this.time - 1);
+      this.expire(queue, this.now - 1);
     }
   }
 
@@ -255,10 +260,10 @@ export class Queues {
       this.changed.delete(queue);
       if (queue.isDeleted) continue;
       // A message with a TTL of 0 is delivered at once or not at all.
-      this.expire(queue, this.time - 1);
+      this.expire(queue, this.now - 1);
       if (queue.type === "stream") this.#deliverStream(queue);
       else this.#deliverAll(queue);
-      this.expire(queue, this.time);
+      this.expire(queue, this.now);
       if (queue.type === "stream" || queue.overflow !== "drop-head") continue;
       while (queue.messages.length > queue.lengthMax || bytesOf(queue) > queue.bytesMax) {
         const lowest = queue.messages.find(({ priority }) => priority === queue.messages.at(-1).priority);
@@ -271,7 +276,7 @@ export class Queues {
   publishDelayed() {
     for (;;) {
       const [next] = this.delayed.toSorted((a, b) => a.at - b.at);
-      if (!(next?.at <= this.time + this.wallOffset)) return;
+      if (!(next?.at <= this.now)) return;
       this.delayed.splice(this.delayed.indexOf(next), 1);
       const { vhost, name, keys, message } = next;
       if (vhost.exchanges.has(name))

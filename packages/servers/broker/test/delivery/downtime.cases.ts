@@ -1,0 +1,87 @@
+// Log time stops while the broker is down. The TTLs of messages go on.
+import test from "ava";
+import { TestChannel, table } from "../support/channel.ts";
+import { Harness } from "../support/harness.ts";
+import { HeldNode } from "../support/held-node.ts";
+
+/** The queue `q` has a message with an `expiration`, and `ttl` has one with the queue's TTL. Both last four seconds. */
+function start(rules?: number) {
+  const client = new TestChannel(new Harness(undefined, rules));
+  client.declare("dead");
+  client.declare("q");
+  client.declare("ttl", {
+    "x-message-ttl": 4_000,
+    "x-dead-letter-exchange": "",
+    "x-dead-letter-routing-key": "dead",
+  });
+  client.publish("", "q", "own", { expiration: "4000" });
+  client.put("ttl", "queue's");
+  return client;
+}
+
+test("downtime counts towards both kinds of TTL, also after a snapshot", async (t) => {
+  const client = start();
+  const { harness } = client;
+  harness.downtime = 3_000;
+  client.wait(0);
+  t.is(harness.machine.state.nextDue, 1_000);
+  await harness.machine.restore(ReadableStream.from([...harness.machine.snapshot()]));
+  client.publish("", "q", "later", { expiration: "4000" });
+  client.wait(999);
+  t.deepEqual(["q", "ttl", "dead"].map(client.bodies), [["own", "later"], ["queue's"], []]);
+  client.wait(1);
+  t.deepEqual(["q", "ttl", "dead"].map(client.bodies), [["later"], [], ["queue's"]]);
+});
+
+test("the first request after a downtime gets no expired message", (t) => {
+  for (const take of [
+    (client) => client.call("basic.get", { queue: "q", noAck: true }),
+    (client) => client.consume("q"),
+    (client) => client.call("queue.move", { queue: "q", target: "ttl" }) ?? client.consume("ttl"),
+  ]) {
+    const client = start();
+    client.put("q", "lasting");
+    client.harness.downtime = 7_000;
+    take(client);
+    t.deepEqual(client.texts(), ["lasting"]);
+  }
+});
+
+test("an unacknowledged message that has expired during a downtime is not delivered again", (t) => {
+  const client = start();
+  client.consume("q");
+  client.harness.downtime = 7_000;
+  client.call("basic.recover", { requeue: true });
+  t.deepEqual([client.texts(), client.bodies("q")], [["own"], []]);
+});
+
+test("downtime expires a retained message, but no unused queue", (t) => {
+  const client = start();
+  client.declare("unused", { "x-expires": 4_000 });
+  const will = { willKey: "", willRetain: false, willDelaySeconds: 0 };
+  client.call("mqtt.connect", { clientId: "c", isClean: true, expirySeconds: 0, ...will });
+  for (const key of ["4000", "8000"])
+    client.call("mqtt.retain", { key }, { body: key, properties: { expiration: key, headers: table() } });
+  client.harness.downtime = 7_000;
+  client.call("mqtt.get-retained", { queue: "unused", key: "#" });
+  t.deepEqual(client.bodies("unused"), ["8000"]);
+  client.wait(1_000);
+  t.deepEqual(client.bodies("unused"), []);
+});
+
+test("logs of version 5 replay without their downtime", (t) => {
+  const client = start(5);
+  client.harness.downtime = 7_000;
+  t.is(client.get("q").text, "own");
+});
+
+test("an entry that is proposed again has the current time", async (t) => {
+  const node = await HeldNode.start();
+  const client = await node.amqp();
+  client.send(1, "basic.get", { queue: "q", noAck: true });
+  await node.pass(7_000);
+  node.proposals.shift().reject(new Error("no leader"));
+  await node.pass(250);
+  await node.pass(250);
+  t.true(node.proposals[0].entry.wall >= 7_000);
+});
