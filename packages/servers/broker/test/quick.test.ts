@@ -8,6 +8,7 @@ import "./routing/delays.cases.ts";
 import "./delivery/deliveries.cases.ts";
 import "./delivery/delivery-limit.cases.ts";
 import "./delivery/downtime.cases.ts";
+import "./delivery/recover.cases.ts";
 import "./delivery/strict-delivery.cases.ts";
 import "./storage/disk-machine.cases.ts";
 import "./amqp/encodings.cases.ts";

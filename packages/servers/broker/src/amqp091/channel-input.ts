@@ -1,8 +1,9 @@
 import { AmqpError, MalformedError } from "../amqp/codes.ts";
 import { DecodeCache } from "../amqp/decode-cache.ts";
-import { idOf, inTransaction, methodBytes, methodId } from "../amqp/methods.ts";
+import { type Arguments, idOf, inTransaction, methodBytes, methodId, readMethod } from "../amqp/methods.ts";
 import { readProperties } from "../amqp/properties.ts";
 import { Reader } from "../amqp/reader.ts";
+import { withTags } from "../core/delivery/attached-tags.ts";
 import type { Operation } from "../core/entries.ts";
 import type { Server } from "../node/server.ts";
 import { type Frame, frameType } from "./frames.ts";
@@ -12,6 +13,8 @@ const id = {
   commit: methodId("tx.commit"),
   rollback: methodId("tx.rollback"),
   select: methodId("tx.select"),
+  recover: methodId("basic.recover"),
+  recoverAsync: methodId("basic.recover-async"),
 } as const;
 
 interface PartialMessage {
@@ -38,6 +41,10 @@ export class ChannelInput {
   #partial: PartialMessage | undefined;
   #transaction: Operation[] | undefined;
   #transactionBytes = 0;
+  /** The delivery tags that the transaction settles: the highest with `multiple`, and then the single ones. */
+  #settled: [upTo: number, ...singly: number[]] = [0];
+  /** The last delivery tag that the client was sent. */
+  lastTag = 0;
   /** Whether the broker has closed the channel. Frames are ignored until the client confirms the closing. */
   isClosing = false;
 
@@ -106,14 +113,25 @@ export class ChannelInput {
       this.#transactionBytes +=
         what.method.length + (what.properties?.length ?? 0) + (what.body?.length ?? 0);
       this.#server.checkTransaction(this.#transactionBytes);
-      return void this.#transaction.push(operation);
+      return void this.#transaction.push(kind === id.publish ? operation : this.#settle(operation));
     }
+    if (kind === id.recover || kind === id.recoverAsync)
+      return this.#server.submit([withTags(operation, this.#settled)]);
     // Submits the operations of a transaction together with the commit. A rollback drops them.
     if (kind === id.commit) this.#server.submitTransaction([...this.#transaction, operation]);
     else this.#server.submit([operation]);
     if (kind !== id.commit && kind !== id.rollback) return;
     this.#transaction = [];
     this.#transactionBytes = 0;
+    this.#settled = [0];
+  }
+
+  /** Notes an acknowledgement or a rejection in a transaction, and returns its operation for the commit. */
+  #settle(operation: Operation): Operation {
+    const { tag, multiple = false } = readMethod(operation.method).args as Arguments<"basic.nack">;
+    if (multiple) this.#settled[0] = Math.max(this.#settled[0], tag || this.lastTag);
+    else this.#settled.push(tag);
+    return multiple && tag === 0 ? withTags(operation, [this.lastTag]) : operation;
   }
 
   /** Submits a protocol error to the log, which closes the channel or the connection after all earlier requests. */

@@ -352,6 +352,11 @@ class Connection implements ClientConnection {
   // --- From the log --------------------------------------------------------------------------------------------------------
 
   send<Name extends MethodName>(channel: number, name: Name, args: Arguments<Name>, content?: Content): void {
+    if (name === "basic.deliver" || name === "basic.get-ok" || name === "channel.open-ok") {
+      const incoming = this.#channels.get(channel);
+      // A new channel begins again, because its predecessor's deliveries may have arrived after the client's `channel.open`.
+      if (incoming !== undefined) incoming.lastTag = (args as { readonly tag?: number }).tag ?? 0;
+    }
     if (name === "channel.open-ok" && this.#earlyOpens.take(channel)) return;
     if (name === "channel.close-ok") this.#closes.take(channel);
     if (name === "connection.open-ok" && this.#phase === "entering") this.#enter();

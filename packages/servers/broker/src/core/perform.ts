@@ -12,6 +12,7 @@ import {
 import { checkRequest } from "./access/checking.ts";
 import { performForNode } from "./access/node-requests.ts";
 import { acknowledge, nack, recover } from "./delivery/acknowledging.ts";
+import { attachedTags } from "./delivery/attached-tags.ts";
 import { consume, get, setPrefetch, startDelivery } from "./delivery/consuming.ts";
 import { markReady, processChanges } from "./delivery/delivering.ts";
 import type { Operation } from "./entries.ts";
@@ -180,10 +181,10 @@ function performOnChannel(state: State, channel: Channel, method: Method, operat
       return answer("basic.cancel-ok", { tag: method.args.tag });
     }
     case "basic.recover":
-      recover(state, channel, method.args);
+      recover(state, channel, method.args, attachedTags(operation));
       return answer("basic.recover-ok", {});
     case "basic.recover-async":
-      return recover(state, channel, method.args);
+      return recover(state, channel, method.args, attachedTags(operation));
     case "exchange.declare":
       declareExchange(state, channel, method.args);
       return answer("exchange.declare-ok", {});

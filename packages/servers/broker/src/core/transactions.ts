@@ -4,6 +4,7 @@ import { AmqpError } from "../amqp/codes.ts";
 import { type Arguments, methodBytes, readMethod } from "../amqp/methods.ts";
 import { checkRequest } from "./access/checking.ts";
 import { discard, takeUnacked } from "./delivery/acknowledging.ts";
+import { attachedTags } from "./delivery/attached-tags.ts";
 import { processChanges } from "./delivery/delivering.ts";
 import type { Operation } from "./entries.ts";
 import type { Channel, UnackedMessage } from "./model.ts";
@@ -45,7 +46,7 @@ export function commit(
         continue;
       }
       const { tag: named, multiple = false, requeue } = method.args as Arguments<"basic.nack">;
-      const tag = settle(named, multiple);
+      const tag = settle(named, multiple, attachedTags(operation)[0] ?? lastTag);
       if (tag === undefined) continue;
       steps.push(() => {
         for (const unacked of takeUnacked(state, channel, tag, multiple))
@@ -80,16 +81,19 @@ function excuseDeliveriesAfter({ unacked }: Channel, lastTag: number): void {
 
 /**
  * Returns a function that checks each delivery tag of a transaction. It replaces the tag 0, which means all messages, by the last
- * open tag, or by undefined if there is none. Otherwise that tag would include the messages that the commit itself delivers.
+ * open tag up to `lastSent`, or by undefined if there is none. Otherwise that tag would include messages that were delivered later.
  */
-function tagChecker({ unacked, lastTag }: Channel): (tag: number, multiple: boolean) => number | undefined {
+function tagChecker({
+  unacked,
+}: Channel): (tag: number, multiple: boolean, lastSent: number) => number | undefined {
   const settled = new Set<number>();
   let settledUpTo = 0;
   const isOpen = (tag: number): boolean => tag > settledUpTo && !settled.has(tag) && unacked.has(tag);
-  return (tag, multiple) => {
+  return (tag, multiple, lastSent) => {
     if (multiple && tag === 0) {
-      const last = settledUpTo < lastTag ? [...unacked.keys()].findLast(isOpen) : undefined;
-      settledUpTo = lastTag;
+      if (settledUpTo >= lastSent) return undefined;
+      const last = [...unacked.keys()].findLast((one) => one <= lastSent && isOpen(one));
+      settledUpTo = lastSent;
       return last;
     }
     if (!isOpen(tag)) throw new AmqpError(406, `unknown delivery tag ${tag}`);

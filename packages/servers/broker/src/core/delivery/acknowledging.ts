@@ -60,8 +60,18 @@ export function nack(
   }
 }
 
-/** `basic.recover`: requeues all unacknowledged messages of the channel. */
-export function recover(state: State, channel: Channel, { requeue }: { readonly requeue: boolean }): void {
+/** `basic.recover`: requeues the channel's unacknowledged messages, except those that its open transaction has settled. */
+export function recover(
+  state: State,
+  channel: Channel,
+  { requeue }: { readonly requeue: boolean },
+  [settledUpTo = 0, ...singly]: readonly number[],
+): void {
   if (!requeue) throw new AmqpError(540, "requeue=false");
-  for (const unacked of takeUnacked(state, channel, 0, true)) requeueMessage(state, unacked, "recovered");
+  const settled = new Set(singly);
+  const kept = [...channel.unacked].filter(([tag]) => tag <= settledUpTo || settled.has(tag));
+  for (const [tag] of kept) channel.unacked.delete(tag);
+  const taken = takeUnacked(state, channel, 0, true);
+  for (const [tag, unacked] of kept) channel.unacked.set(tag, unacked);
+  for (const unacked of taken) requeueMessage(state, unacked, "recovered");
 }
