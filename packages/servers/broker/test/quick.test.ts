@@ -17,6 +17,7 @@ import "./cluster/incarnations.cases.ts";
 import "./machine.cases.ts";
 import "./model.cases.ts";
 import "./mqtt/mqtt-connections.cases.ts";
+import "./mqtt/mqtt-dots.cases.ts";
 import "./mqtt/mqtt-model.cases.ts";
 import "./mqtt/mqtt-state.cases.ts";
 import "./mqtt/mqtt-subscriptions.cases.ts";

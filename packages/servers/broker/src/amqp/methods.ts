@@ -114,7 +114,7 @@ export const methods = {
   "mqtt.disconnect": "0 43 expirySeconds:l keepsWill:b",
   /** Stores the content as the retained message of a routing key. */
   "mqtt.retain": "0 44 key:S",
-  /** Adds the retained messages that match a binding key to a queue. */
+  /** Adds the retained messages that match the exact key of a filter to a queue. */
   "mqtt.get-retained": "0 45 queue:S key:S",
 } as const;
 

@@ -47,7 +47,7 @@ export function deadLetter(state: State, queue: Queue, message: DeadLetter, reas
   const letter = { exchange: deadLetterExchange, key, properties, body: message.body, blindKeys, ownDeaths };
   // A dead letter cannot be refused. If there is no room to delay it, it is routed at once.
   const delaying: Exchange[] | undefined = state.delayed.bytes < delayedBytesMax ? [] : undefined;
-  const targets = route(queue.vhost, exchange, keys, () => headers, delaying, properties);
+  const targets = route(state, queue.vhost, exchange, keys, () => headers, delaying, properties);
   for (const delayed of delaying ?? []) delay(state, queue.vhost, delayed, letter, keys);
   for (const target of targets) {
     // Drops the message if it would otherwise circulate between queues forever.

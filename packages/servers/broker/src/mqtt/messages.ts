@@ -3,16 +3,18 @@ import type { IPublishPacket, UserProperties } from "mqtt-packet";
 import { type Properties, writeProperties } from "../amqp/properties.ts";
 import { FloatValue, type Table, type Value } from "../amqp/table.ts";
 import type { Content } from "../core/model.ts";
+import { qosHeader, topicHeader } from "../core/mqtt/names.ts";
+import { keyOf, topicOf } from "../core/mqtt/topic-keys.ts";
 import { MqttRefusal, reason } from "./reasons.ts";
-import { isTopicName, keyOf, nameBytesMax, topicOf } from "./topics.ts";
+import { isTopicName, nameBytesMax } from "./topics.ts";
 
 /** Headers for the parts of an MQTT message that AMQP has no property for. The first two are also RabbitMQ's. */
 export const header = {
   responseKey: "x-reply-to-topic",
   correlation: "x-correlation-id",
-  qos: "x-mqtt-publish-qos",
+  qos: qosHeader,
   /** The topic and the response topic, if they have dots, which routing keys cannot tell from slashes. */
-  topic: "x-mqtt-topic",
+  topic: topicHeader,
   responseTopic: "x-mqtt-response-topic",
   retain: "x-mqtt-retain",
   isText: "x-mqtt-utf8",

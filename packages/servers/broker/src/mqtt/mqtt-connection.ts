@@ -145,7 +145,7 @@ export class MqttConnection implements ClientConnection, ClientLink {
     this.call("channel.open", {});
     const { receiveMaximum } = packet.properties ?? {};
     const subscriber = new Subscriber(this, clientId, expirySeconds === 0, server.random, receiveMaximum);
-    const publisher = new Publisher(this, (key) => subscriber.markOf(key));
+    const publisher = new Publisher(this, (topic) => subscriber.markOf(topic));
     this.#client = { packet, vhost, args, publisher, subscriber };
     this.call("mqtt.connect", args, will);
   }

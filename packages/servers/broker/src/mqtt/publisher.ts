@@ -10,7 +10,7 @@ export const topicAliasMax = 16;
 /** Handles a client's PUBLISH packets. A message is acknowledged once the log has stored it in all its queues. */
 export class Publisher {
   readonly #link: ClientLink;
-  readonly #markOf: (key: string) => string | undefined;
+  readonly #markOf: (topic: string) => string | undefined;
   /** Packet identifiers of unacknowledged messages, by publish number. */
   readonly #waiting: Map<number, number> = new Map();
   readonly #aliases: Map<number, string> = new Map();
@@ -18,8 +18,8 @@ export class Publisher {
   /** Whether the next publish to be confirmed has matched no queue. */
   #isReturned = false;
 
-  /** `markOf` returns the client id if the client must recognize its own messages with this routing key. */
-  constructor(link: ClientLink, markOf: (key: string) => string | undefined) {
+  /** `markOf` returns the client id if the client must recognize its own messages with this topic. */
+  constructor(link: ClientLink, markOf: (topic: string) => string | undefined) {
     this.#link = link;
     this.#markOf = markOf;
     link.call("confirm.select", { nowait: true });
@@ -37,7 +37,7 @@ export class Publisher {
       throw new MqttRefusal(reason.protocolError, "Clients cannot publish a subscription identifier.");
     const topic = this.#topicOf(packet);
     const key = routingKeyOf(topic);
-    const content = fromMqtt({ ...packet, topic }, link.wall(), this.#markOf(key));
+    const content = fromMqtt({ ...packet, topic }, link.wall(), this.#markOf(topic));
     this.#published++;
     if (qos > 0) this.#waiting.set(this.#published, messageId);
     if (packet.retain) link.call("mqtt.retain", { key }, content);

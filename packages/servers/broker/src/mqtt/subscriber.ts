@@ -11,12 +11,13 @@ import { readProperties } from "../amqp/properties.ts";
 import type { Table, Value } from "../amqp/table.ts";
 import type { Content, Vhost } from "../core/model.ts";
 import { mqttExchange, type Qos, qosLevels, retainedHeader, subscriptionQueue } from "../core/mqtt/names.ts";
+import { exactKeyOf, exactKeyOfMessage, keyOf, topicOf } from "../core/mqtt/topic-keys.ts";
 import { isSameTable } from "../core/routing/headers.ts";
 import type { ClientLink } from "./client-link.ts";
 import { header, mqttPropertiesOf, qosOf } from "./messages.ts";
 import { MqttRefusal, reason } from "./reasons.ts";
 import { newSubscription, type Subscription, Subscriptions, subscriptionOf } from "./subscriptions.ts";
-import { bindingKeyOf, isTopicName, topicOf } from "./topics.ts";
+import { bindingKeyOf, isTopicName } from "./topics.ts";
 
 /** The largest number of unacknowledged messages, regardless of the client's Receive Maximum. */
 const unackedMax = 128;
@@ -77,9 +78,10 @@ export class Subscriber {
     this.#link.call("basic.consume", { queue, tag: `qos${qos}`, ...flags, arguments: new Map() });
   }
 
-  /** The client id, if a subscription with No Local matches the routing key. */
-  markOf(key: string): string | undefined {
-    return this.#subscriptions.affecting(key).some(({ noLocal }) => noLocal) ? this.#clientId : undefined;
+  /** The client id, if a subscription with No Local matches the topic. */
+  markOf(topic: string): string | undefined {
+    const matching = this.#subscriptions.affecting(keyOf(topic), exactKeyOf(topic));
+    return matching.some(({ noLocal }) => noLocal) ? this.#clientId : undefined;
   }
 
   /** Throws `MqttRefusal`. */
@@ -99,8 +101,8 @@ export class Subscriber {
       ? codes
       : codes.map((code) => Math.min(code, reason.unspecifiedError));
     this.#answer({ cmd: "suback", messageId, granted });
-    for (const { key, qos } of wantRetained)
-      this.#link.call("mqtt.get-retained", { queue: subscriptionQueue(this.#clientId, qos), key });
+    for (const { key, exactKey = key, qos } of wantRetained)
+      this.#link.call("mqtt.get-retained", { queue: subscriptionQueue(this.#clientId, qos), key: exactKey });
   }
 
   /** Returns the granted QoS, or the reason for a refusal. */
@@ -108,10 +110,10 @@ export class Subscriber {
     const { nl: noLocal = false, rap: retainAsPublished = false, rh: retainHandling = 0 } = wanted;
     const key = bindingKeyOf(wanted.topic);
     if (key === undefined) return reason.topicFilterInvalid;
-    const earlier = this.#subscriptions.get(key);
+    const earlier = this.#subscriptions.get(wanted.topic);
     if (earlier === undefined && this.#subscriptions.size >= subscriptionsMax) return reason.quotaExceeded;
     const qos = wanted.qos === 0 ? 0 : 1;
-    const subscription = newSubscription({ key, qos, noLocal, retainAsPublished, identifier });
+    const subscription = newSubscription(wanted.topic, { key, qos, noLocal, retainAsPublished, identifier });
     if (!this.#consumed.has(qos)) this.#declare(qos);
     // Binds first, so that no message is lost while a subscription is replaced.
     this.#link.call("queue.bind", { ...this.#bindingOf(subscription), nowait: true });
@@ -120,6 +122,7 @@ export class Subscriber {
       (earlier.qos !== qos || !isSameTable(earlier.arguments, subscription.arguments))
     )
       this.#link.call("queue.unbind", this.#bindingOf(earlier));
+    this.#subscriptions.delete(earlier);
     this.#subscriptions.add(subscription);
     if (retainHandling === 0 || (retainHandling === 1 && earlier === undefined))
       wantRetained.push(subscription);
@@ -146,11 +149,10 @@ export class Subscriber {
   unsubscribe({ messageId = 0, unsubscriptions }: IUnsubscribePacket): void {
     checkRequest(messageId, unsubscriptions.length);
     const granted = unsubscriptions.map((filter) => {
-      const key = bindingKeyOf(filter);
-      if (key === undefined) return reason.topicFilterInvalid;
-      const subscription = this.#subscriptions.get(key);
+      if (bindingKeyOf(filter) === undefined) return reason.topicFilterInvalid;
+      const subscription = this.#subscriptions.get(filter);
       if (subscription === undefined) return reason.noSubscriptionExisted;
-      this.#subscriptions.delete(key);
+      this.#subscriptions.delete(subscription);
       this.#link.call("queue.unbind", this.#bindingOf(subscription));
       return reason.success;
     });
@@ -191,7 +193,9 @@ export class Subscriber {
     const known = readProperties(properties);
     const isReplayed = known.headers?.get(retainedHeader) === true;
     const isOwn = !isReplayed && known.headers?.get(header.publisher) === this.#clientId;
-    const bound = this.#subscriptions.affecting(key).filter(({ qos }) => qos === queueQos);
+    const bound = this.#subscriptions
+      .affecting(key, exactKeyOfMessage(key, known.headers))
+      .filter(({ qos }) => qos === queueQos);
     // A filter that begins with a wildcard does not match topics that begin with `$`.
     const matching = bound.filter(
       (one) => !(isOwn && one.noLocal) && !(key[0] === "$" && one.key[0] !== "$"),

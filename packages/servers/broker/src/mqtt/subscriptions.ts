@@ -1,6 +1,8 @@
 import { Topics } from "@coterie/state-machine";
 import type { Table, Value } from "../amqp/table.ts";
-import type { Qos } from "../core/mqtt/names.ts";
+import { filterArgument, type Qos } from "../core/mqtt/names.ts";
+import { SubscriptionIndex } from "../core/mqtt/subscription-index.ts";
+import { exactKeyOf, exactKeyOfBinding, keyOf } from "../core/mqtt/topic-keys.ts";
 import type { Binding } from "../core/routing/exchange.ts";
 
 /** The binding argument with a subscription's options. */
@@ -9,6 +11,8 @@ const optionsArgument = "x-mqtt-subscription-opts";
 /** A subscription is stored as a binding of the session's queue for its QoS. */
 export interface Subscription {
   readonly key: string;
+  /** Undefined if the binding has no filter. */
+  readonly exactKey: string | undefined;
   readonly qos: Qos;
   readonly noLocal: boolean;
   readonly retainAsPublished: boolean;
@@ -16,12 +20,17 @@ export interface Subscription {
   readonly arguments: Table;
 }
 
-export function newSubscription(about: Omit<Subscription, "arguments">): Subscription {
+export function newSubscription(
+  filter: string,
+  about: Omit<Subscription, "arguments" | "exactKey">,
+): Subscription {
   const options = new Map<string, Value>();
   if (about.noLocal) options.set("no-local", true);
   if (about.retainAsPublished) options.set("retain-as-published", true);
   if (about.identifier !== undefined) options.set("id", about.identifier);
-  return { ...about, arguments: new Map(options.size === 0 ? [] : [[optionsArgument, options]]) };
+  const table = new Map<string, Value>([[filterArgument, filter]]);
+  if (options.size > 0) table.set(optionsArgument, options);
+  return { ...about, exactKey: exactKeyOf(filter), arguments: table };
 }
 
 export function subscriptionOf({ key, arguments: table }: Binding, qos: Qos): Subscription {
@@ -30,6 +39,7 @@ export function subscriptionOf({ key, arguments: table }: Binding, qos: Qos): Su
   const id = options.get("id");
   return {
     key,
+    exactKey: exactKeyOfBinding(key, table),
     qos,
     noLocal: options.get("no-local") === true,
     retainAsPublished: options.get("retain-as-published") === true,
@@ -38,38 +48,46 @@ export function subscriptionOf({ key, arguments: table }: Binding, qos: Qos): Su
   };
 }
 
+const idOf = ({ exactKey, key }: Subscription): string => exactKey ?? key;
+
 /** A connection's copy of its session's subscriptions, including changes that the log has not applied yet. */
 export class Subscriptions {
-  readonly #byKey: Map<string, Subscription> = new Map();
+  readonly #byId: Map<string, Subscription> = new Map();
   /** The number of subscriptions with options. Most clients have none. */
   #special = 0;
   readonly #topics: Topics<Subscription> = new Topics();
+  readonly #index: SubscriptionIndex<Subscription> = new SubscriptionIndex();
 
   get size(): number {
-    return this.#byKey.size;
+    return this.#byId.size;
   }
 
-  get(key: string): Subscription | undefined {
-    return this.#byKey.get(key);
+  /** The subscription with this filter, or else one without a filter that has the same binding key. */
+  get(filter: string): Subscription | undefined {
+    const exactKey = exactKeyOf(filter);
+    const similar = this.#byId.get(keyOf(exactKey));
+    return this.#byId.get(exactKey) ?? (similar?.exactKey === undefined ? similar : undefined);
   }
 
   add(subscription: Subscription): void {
-    this.delete(subscription.key);
-    this.#byKey.set(subscription.key, subscription);
+    this.delete(this.#byId.get(idOf(subscription)));
+    this.#byId.set(idOf(subscription), subscription);
     this.#topics.add(subscription.key, subscription);
-    if (subscription.arguments.size > 0) this.#special++;
+    this.#index.add(subscription, subscription.key, subscription.exactKey);
+    if (subscription.arguments.has(optionsArgument)) this.#special++;
   }
 
-  delete(key: string): void {
-    const subscription = this.#byKey.get(key);
+  delete(subscription: Subscription | undefined): void {
     if (subscription === undefined) return;
-    this.#byKey.delete(key);
-    this.#topics.delete(key, subscription);
-    if (subscription.arguments.size > 0) this.#special--;
+    this.#byId.delete(idOf(subscription));
+    this.#topics.delete(subscription.key, subscription);
+    this.#index.delete(subscription, subscription.key);
+    if (subscription.arguments.has(optionsArgument)) this.#special--;
   }
 
   /** The matching subscriptions. Empty if they cannot affect the delivery, which saves the memory of cached matches. */
-  affecting(key: string): readonly Subscription[] {
-    return this.#special > 0 || key.startsWith("$") ? this.#topics.match(key) : [];
+  affecting(key: string, exactKey: string | undefined): readonly Subscription[] {
+    if (this.#special === 0 && !key.startsWith("$")) return [];
+    return this.#index.refine(this.#topics.match(key), key, exactKey);
   }
 }

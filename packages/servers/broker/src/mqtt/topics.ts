@@ -1,17 +1,8 @@
+import { keyOf } from "../core/mqtt/topic-keys.ts";
 import { MqttRefusal, reason } from "./reasons.ts";
 
 /** The largest length of AMQP's names and routing keys. */
 export const nameBytesMax = 255;
-
-/** MQTT separates levels with slashes, and AMQP with dots. As in RabbitMQ, a dot in a topic also separates levels. */
-export function keyOf(topic: string): string {
-  return topic.replaceAll("/", ".");
-}
-
-/** `original`: the topic that an MQTT client has used, if it had dots. It counts only if it fits the routing key. */
-export function topicOf(key: string, original: unknown): string {
-  return typeof original === "string" && keyOf(original) === key ? original : key.replaceAll(".", "/");
-}
 
 const fits = (text: string): boolean =>
   text !== "" && !text.includes("\0") && Buffer.byteLength(text) <= nameBytesMax;

@@ -12,11 +12,13 @@ import { HeldNode } from "../support/held-node.ts";
 
 const lasting = { clean: false, properties: { sessionExpiryInterval: 60 } };
 const filter = (topic, qos = 1) => ({ cmd: "subscribe", messageId: 1, subscriptions: [{ topic, qos }] });
-const topics = ["a", "a/b", "b/b", "$s/b"];
+const topics = ["a", "a/b", "b/b", "$s/b", "a.b", "a.c/b"];
 /** The topics whose levels match each filter. */
 const filters = {
   "#": topics,
-  "+/b": topics.slice(1),
+  "+/b": ["a/b", "b/b", "$s/b", "a.c/b"],
+  "a.b": ["a.b"],
+  "a.c/+": ["a.c/b"],
   "a/#": ["a", "a/b"],
   "a/b": ["a/b"],
   "$s/+": ["$s/b"],
@@ -33,7 +35,7 @@ test("drawn subscriptions: a client gets what their options say, also after it r
       "a snapshot",
     ],
   );
-  await forEachSeed(8, async ({ pick, isLikely }) => {
+  await forEachSeed(10, async ({ pick, isLikely }) => {
     const node = await HeldNode.start();
     let [client, other] = [await node.mqtt("c", lasting), await node.mqtt("o")];
     const [subscriptions, retained, expected] = [new Map(), new Map(), []];

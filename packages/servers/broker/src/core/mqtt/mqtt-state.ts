@@ -44,7 +44,7 @@ const compare = (a: string | number, b: string | number): number => (a < b ? -1 
 /** MQTT's sessions and retained messages. Since version 3 of the rules. */
 export class MqttState {
   readonly sessions: Map<Vhost, Map<string, Session>> = new Map();
-  /** By routing key, in order. */
+  /** By exact key, in order. */
   readonly retained: Map<Vhost, Tree<string, RetainedMessage>> = new Map();
   retainedBytes = 0;
   readonly #connected: Map<Connection, Session> = new Map();
@@ -90,7 +90,7 @@ export class MqttState {
     return next === undefined ? Number.POSITIVE_INFINITY : dueAt(next);
   }
 
-  /** Replaces or deletes the retained message of a routing key. */
+  /** Replaces or deletes the retained message of an exact key. */
   setRetained(vhost: Vhost, key: string, message: RetainedMessage | undefined): void {
     const messages = this.retained.get(vhost) ?? new Tree<string, RetainedMessage>(undefined, compare);
     this.retained.set(vhost, messages);

@@ -108,6 +108,12 @@ function publishWill(state: State, { vhost }: Session, { key, body, ...will }: W
   if (known.timestamp !== undefined) known.timestamp = Math.floor(state.wall / 1_000);
   const message = { exchange: mqttExchange, key, properties: writeProperties(known), body };
   if (will.retain) retain(state, vhost, key, message);
-  for (const queue of route(vhost, exchangeOf(vhost, mqttExchange), [key], () => known.headers ?? new Map()))
+  for (const queue of route(
+    state,
+    vhost,
+    exchangeOf(vhost, mqttExchange),
+    [key],
+    () => known.headers ?? new Map(),
+  ))
     offer(state, queue, message, { expiryMs: expiryOf(known), priority: 0 });
 }

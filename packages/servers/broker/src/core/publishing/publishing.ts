@@ -72,7 +72,7 @@ export function publish(
   const delaying: Exchange[] = [];
   const queues =
     listener === undefined
-      ? route(vhost, exchange, keys, () => known.headers ?? empty, delaying, properties)
+      ? route(state, vhost, exchange, keys, () => known.headers ?? empty, delaying, properties)
       : [];
   // A transaction that had room in its dry run must not fail halfway.
   if (delaying.length > 0 && (isDryRun || !validatesAhead(state, channel))) checkRoomToDelay(state);
@@ -133,7 +133,15 @@ export function publishDelayed(state: State): void {
   if (exchange === undefined) return;
   const known = readProperties(message.properties);
   const about = { expiryMs: expiryOf(known), priority: message.priority };
-  for (const queue of route(vhost, exchange, keys, () => known.headers!, undefined, message.properties))
+  for (const queue of route(
+    state,
+    vhost,
+    exchange,
+    keys,
+    () => known.headers!,
+    undefined,
+    message.properties,
+  ))
     offer(state, queue, message, about);
 }
 

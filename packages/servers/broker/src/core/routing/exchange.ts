@@ -1,5 +1,8 @@
 import { Topics } from "@coterie/state-machine";
 import type { Table } from "../../amqp/table.ts";
+import { mqttExchange, subscriptionPrefix } from "../mqtt/names.ts";
+import { SubscriptionIndex } from "../mqtt/subscription-index.ts";
+import { exactKeyOfBinding, exactKeyOfMessage } from "../mqtt/topic-keys.ts";
 import { mayCrossLink } from "./federation.ts";
 import { HashRing, hashedValue } from "./hash-ring.ts";
 import { isSameTable, matchesHeaders } from "./headers.ts";
@@ -50,6 +53,8 @@ export class Exchange implements BindingTarget {
   #ring: HashRing<Binding> | undefined;
   readonly #byKey: Map<string, Set<Binding>> = new Map();
   readonly #topics: Topics<Binding> = new Topics();
+  /** Only in MQTT's exchange. */
+  readonly #subscriptions: SubscriptionIndex<Binding> | undefined;
 
   constructor(name: string, settings: ExchangeSettings, node: string) {
     this.name = name;
@@ -57,6 +62,7 @@ export class Exchange implements BindingTarget {
     this.node = node;
     const { type, arguments: table } = settings;
     this.routing = type === delayedType ? (table.get("x-delayed-type") as RoutingType) : type;
+    this.#subscriptions = name === mqttExchange ? new SubscriptionIndex() : undefined;
   }
 
   /** The alternate exchange, for messages that match no binding. The argument has precedence over a policy. */
@@ -81,6 +87,8 @@ export class Exchange implements BindingTarget {
     const same = this.#byKey.get(binding.key) ?? new Set();
     this.#byKey.set(binding.key, same.add(binding));
     if (this.routing === "topic") this.#topics.add(binding.key, binding);
+    if (binding.target.name.startsWith(subscriptionPrefix))
+      this.#subscriptions?.add(binding, binding.key, exactKeyOfBinding(binding.key, binding.arguments));
   }
 
   delete(binding: Binding): void {
@@ -90,17 +98,21 @@ export class Exchange implements BindingTarget {
     same.delete(binding);
     if (same.size === 0) this.#byKey.delete(binding.key);
     if (this.routing === "topic") this.#topics.delete(binding.key, binding);
+    this.#subscriptions?.delete(binding, binding.key);
   }
 
-  /** The bindings that match a message. `headers` is called only if the exchange routes by headers. */
-  route(key: string, headers: () => Table, properties?: Uint8Array): Iterable<Binding> {
+  /** The bindings that match a message. `headers` is called only if the exchange needs them. */
+  route(rules: number, key: string, headers: () => Table, properties?: Uint8Array): Iterable<Binding> {
     switch (this.routing) {
       case "direct":
         return this.#byKey.get(key) ?? [];
       case "fanout":
         return this.bindings;
-      case "topic":
-        return this.#topics.match(key);
+      case "topic": {
+        const byKey = this.#topics.match(key);
+        if (rules < 6 || this.#subscriptions === undefined) return byKey;
+        return this.#subscriptions.refine(byKey, key, exactKeyOfMessage(key, headers()));
+      }
       case "x-consistent-hash":
         this.#ring ??= new HashRing(this.bindings);
         return this.#ring.route(hashedValue(this.settings.arguments, key, headers, properties));

@@ -9,6 +9,7 @@ export type Publish = Pick<Message, "exchange" | "key" | "properties" | "body" |
 
 /** The queues that a message is routed to, without duplicates. Exchanges that delay the message are added to `delaying`. */
 export function route(
+  { rules }: State,
   vhost: Vhost,
   from: Exchange,
   keys: readonly string[],
@@ -36,7 +37,7 @@ export function route(
       const named = exchange.name === "" ? vhost.queues.get(key) : undefined;
       if (named !== undefined) queues.add(named);
       isRouted ||= named !== undefined;
-      for (const { target } of exchange.route(key, headers, properties)) {
+      for (const { target } of exchange.route(rules, key, headers, properties)) {
         isRouted = true;
         if (target instanceof Exchange) exchanges.add(target);
         else queues.add(target as Queue);

@@ -49,6 +49,7 @@ export class Converter {
     if (name !== "basic.publish" || vhost === undefined || exchange === undefined) return new Set();
     try {
       const reached = route(
+        this.#machine.state,
         vhost,
         exchange,
         keysOf(args.key, known),
