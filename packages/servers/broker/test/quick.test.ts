@@ -2,6 +2,7 @@
 import "./access/access-model.cases.ts";
 import "./access/access.cases.ts";
 import "./amqp1/amqp1-links.cases.ts";
+import "./amqp1/amqp1-messages.cases.ts";
 import "./storage/checkpoints.cases.ts";
 import "./amqp091/connections.cases.ts";
 import "./routing/delays.cases.ts";

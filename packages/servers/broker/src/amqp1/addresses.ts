@@ -7,9 +7,27 @@ export type LinkAddress =
   | { readonly queue: string; readonly autoDeclare: boolean }
   | { readonly exchange: string; readonly key: string | undefined };
 
+export const nameBytesMax = 255;
+
+/** Whether AMQP 0-9-1 can encode a name, a key or a property without cutting it. */
+export function isShort(text: string): boolean {
+  return Buffer.byteLength(text) <= nameBytesMax;
+}
+
+/** RabbitMQ 3's addresses. As a plain name, such an address would collect its messages in a new queue. */
+const earlierFormat = /^\/(exchange|topic|queue|amq\/queue)\//;
+
 /** Parses RabbitMQ 4's `/queues/NAME` and `/exchanges/NAME/KEY`, or a plain queue name. Returns undefined for anything else. */
 export function parseAddress(address: unknown): LinkAddress | undefined {
-  if (typeof address !== "string" || address === "") return undefined;
+  if (typeof address !== "string" || address === "" || earlierFormat.test(address)) return undefined;
+  const parsed = split(address);
+  if (parsed === undefined) return undefined;
+  return ("queue" in parsed ? [parsed.queue] : [parsed.exchange, parsed.key ?? ""]).every(isShort)
+    ? parsed
+    : undefined;
+}
+
+function split(address: string): LinkAddress | undefined {
   const [, kind, name, key, more] = address.startsWith("/") ? address.split("/") : [];
   if (kind !== "queues" && kind !== "exchanges") return { queue: address, autoDeclare: true };
   if (!name || more !== undefined || (kind === "queues" && key !== undefined)) return undefined;

@@ -9,7 +9,7 @@ import rhea, {
   type Receiver,
   type Sender,
 } from "rhea";
-import type { AmqpError } from "../amqp/codes.ts";
+import { AmqpError } from "../amqp/codes.ts";
 import { type Arguments, type MethodName, methodBytes } from "../amqp/methods.ts";
 import type { Operation } from "../core/entries.ts";
 import { type Content, costOf } from "../core/model.ts";
@@ -19,7 +19,7 @@ import { type Login, ownLogin } from "../node/access/logins.ts";
 import type { ClientConnection } from "../node/connections/client-connection.ts";
 import { Silence } from "../node/connections/silence.ts";
 import type { Server } from "../node/server.ts";
-import type { LinkAddress } from "./addresses.ts";
+import { type LinkAddress, nameBytesMax } from "./addresses.ts";
 import { ConsumerLink } from "./consumer-link.ts";
 import { isCoordinator, markCoordinators } from "./coordinators.ts";
 import { FrameGuard } from "./frame-guard.ts";
@@ -27,7 +27,7 @@ import type { Call, Link, LinkConnection, Outcome, Topology } from "./link.ts";
 import { separateLinkNames } from "./link-names.ts";
 import { Management, managementAddress, managementChannel } from "./management.ts";
 import { PublisherLink } from "./publisher-link.ts";
-import { keepEncoded } from "./sections.ts";
+import { abortedFormat, keepEncoded } from "./sections.ts";
 
 const frameMax = 131_072;
 const linksMax = 1_000;
@@ -201,7 +201,9 @@ export class Amqp1Connection implements ClientConnection, LinkConnection {
     });
     on("message", ({ receiver, message, delivery }) => {
       const link = this.#linkOf(receiver!);
-      if (link instanceof PublisherLink) link.take(message as unknown as Buffer, delivery!);
+      // Aborting a transfer also settles it.
+      if (delivery!.format === abortedFormat) Object.assign(delivery!, { remote_settled: true }).update(true);
+      else if (link instanceof PublisherLink) link.take(message as unknown as Buffer, delivery!);
       else if (receiver!.target?.address === managementAddress)
         this.#management.take(receiver!, message as unknown as Buffer, delivery!);
     });
@@ -214,10 +216,7 @@ export class Amqp1Connection implements ClientConnection, LinkConnection {
       const state = delivery!.remote_state as unknown as { readonly undeliverable_here?: boolean };
       this.#consumerLink(sender)?.onOutcome(delivery!, state.undeliverable_here ? "rejected" : "released");
     });
-    // If the client settles a message without an outcome, it has accepted the message.
-    on("settled", ({ sender, delivery }) =>
-      this.#consumerLink(sender)?.onOutcome(delivery as Delivery, "accepted"),
-    );
+    on("settled", ({ sender, delivery }) => this.#consumerLink(sender)?.onOutcome(delivery as Delivery));
     for (const name of ["receiver_close", "sender_close", "receiver_error", "sender_error"])
       end(name, ({ receiver, sender }) => this.#detach((receiver ?? sender)!));
     for (const name of ["session_close", "session_error"])
@@ -327,13 +326,29 @@ export class Amqp1Connection implements ClientConnection, LinkConnection {
   }
 
   rejectAddress({ link }: Link): void {
-    const description = "Give the name of a queue, /queues/NAME or /exchanges/NAME/KEY.";
+    const description = `Give the name of a queue, /queues/NAME or /exchanges/NAME/KEY. Names and keys can have at most ${nameBytesMax} bytes.`;
     link.close({ condition: "amqp:invalid-field", description });
   }
 
   // --- From the log --------------------------------------------------------------------------------------------------------
 
   send<Name extends MethodName>(channel: number, name: Name, args: Arguments<Name>, content?: Content): void {
+    try {
+      this.#send(channel, name, args, content);
+    } catch (error) {
+      // The log is applying an entry, so an error of the library would stop the node.
+      this.refuse(
+        new AmqpError(540, `${name} cannot be translated to AMQP 1.0, so use AMQP 0-9-1: ${error}`),
+      );
+    }
+  }
+
+  #send<Name extends MethodName>(
+    channel: number,
+    name: Name,
+    args: Arguments<Name>,
+    content?: Content,
+  ): void {
     if (name === "connection.close") return this.#end(args as Arguments<"connection.close">);
     if (channel === managementChannel) return this.#management.onMethod(name, args);
     const link = this.#links.get(channel);

@@ -1,9 +1,9 @@
-import type { Delivery, Sender } from "rhea";
+import type { Delivery, Sender, Typed } from "rhea";
 import type { Arguments, MethodName } from "../amqp/methods.ts";
 import type { Content } from "../core/model.ts";
 import { replyTo } from "../core/publishing/publishing.ts";
 import { type LinkAddress, missingTarget, parseAddress } from "./addresses.ts";
-import type { Call, Link, LinkConnection } from "./link.ts";
+import type { Call, Link, LinkConnection, Outcome } from "./link.ts";
 import { StreamFilters } from "./stream-filters.ts";
 import { toAmqp1 } from "./translation.ts";
 
@@ -12,6 +12,13 @@ const heldMax = 1_000;
 const settled = 1;
 /** With this capability, a dynamic source asks for direct reply-to. */
 const volatileQueue = "rabbitmq:volatile-queue";
+
+/** The outcome of a message that the client settles without one. */
+function defaultOutcomeOf({ source }: Sender): Outcome {
+  const kind = (source?.default_outcome as Typed | undefined)?.descriptor?.value;
+  if (kind === undefined || kind === 0x24 || kind === "amqp:accepted:list") return "accepted";
+  return kind === 0x25 || kind === "amqp:rejected:list" ? "rejected" : "released";
+}
 
 /**
  * A link on which a client consumes messages. The link's prefetch count is the number of unacknowledged messages plus the
@@ -28,6 +35,8 @@ export class ConsumerLink implements Link {
   #queue = "";
   readonly #filters: StreamFilters;
   #isStream = false;
+  /** Why the link is refused unless its queue is a stream. It takes no message until that is known. */
+  #needsStream: string | undefined;
   /** Messages of a stream that wait for credit. */
   readonly #ahead: (readonly [tag: number, message: Buffer])[] = [];
   #credit = 0;
@@ -40,6 +49,7 @@ export class ConsumerLink implements Link {
     this.#connection = connection;
     this.#channel = channel;
     this.#filters = new StreamFilters(link.source?.filter);
+    if (this.#filters.hasConditions) this.#needsStream = "Only streams support property filters.";
     this.#isSettled = link.snd_settle_mode === settled;
     // Makes rhea send messages as settled.
     if (this.#isSettled)
@@ -60,8 +70,10 @@ export class ConsumerLink implements Link {
     }
     const address: LinkAddress | undefined = parseAddress(source?.address);
     if (address === undefined) return connection.rejectAddress(this);
-    if (this.#filters.hasSql)
-      return this.#refuseFilter("SQL filters are not supported. Use property filters.");
+    if (this.#filters.hasSql) return this.#refuse("SQL filters are not supported. Use property filters.");
+    if (source.distribution_mode === "copy" && "queue" in address)
+      this.#needsStream =
+        "Only streams can be browsed. To take messages from this queue, set no distribution mode.";
     const filter = this.#filters.applied;
     this.link.set_source({ address: source.address, ...(Object.keys(filter).length > 0 && { filter }) });
     if ("queue" in address) {
@@ -89,10 +101,10 @@ export class ConsumerLink implements Link {
     if (missing !== undefined) return this.link.close(missing);
     this.#isStream = vhost?.queues.get(this.#queue)?.settings.type === "stream";
     if (this.#isStream) this.#updatePrefetch();
-    else if (this.#filters.hasConditions) this.#refuseFilter("Only streams support property filters.");
+    else if (this.#needsStream !== undefined) this.#refuse(this.#needsStream);
   }
 
-  #refuseFilter(description: string): void {
+  #refuse(description: string): void {
     this.link.close({ condition: "amqp:not-implemented", description });
   }
 
@@ -114,6 +126,7 @@ export class ConsumerLink implements Link {
   /** Updates the prefetch count. `ends`: the methods that cause the update, which go into the same log entry. */
   #updatePrefetch(...ends: readonly Call[]): void {
     if (this.#queue === "" || this.#queue === replyTo) return;
+    if (this.#needsStream !== undefined && !this.#isStream) return;
     const limit = Math.min(heldMax, Math.max(this.#credit + this.#unsettled.size, this.#isStream ? 1 : 0));
     const calls: Call[] = [];
     if (limit > 0 && limit !== this.#limit)
@@ -138,10 +151,10 @@ export class ConsumerLink implements Link {
     this.#updatePrefetch();
   }
 
-  #deliver({ tag, exchange, key, redelivered }: Arguments<"basic.deliver">, content: Content): void {
+  #deliver({ tag, exchange, key }: Arguments<"basic.deliver">, content: Content): void {
     // The message is requeued when the client confirms that the link is detached.
     if (!this.link.is_open()) return;
-    const message = toAmqp1(content, { exchange, key, returns: redelivered ? 1 : 0 });
+    const message = toAmqp1(content, { exchange, key, returns: content.returns ?? 0 });
     if (this.#isStream && !this.#filters.matches(message))
       return this.#connection.call(this.#channel, "basic.ack", { tag, multiple: false });
     // Direct replies have no queue to wait in. As in RabbitMQ, they are dropped if the client has no credit.
@@ -157,7 +170,7 @@ export class ConsumerLink implements Link {
   }
 
   /** The client has settled a message. */
-  onOutcome(delivery: Delivery, how: "accepted" | "released" | "rejected"): void {
+  onOutcome(delivery: Delivery, how: Outcome = defaultOutcomeOf(this.link)): void {
     const tag = this.#unsettled.get(delivery);
     if (tag === undefined) return;
     this.#unsettled.delete(delivery);

@@ -4,6 +4,7 @@ import { type Table, writeTable } from "../amqp/table.ts";
 import { Writer } from "../amqp/writer.ts";
 import type { Queue, Vhost } from "../core/model.ts";
 import { type Binding, Exchange } from "../core/routing/exchange.ts";
+import { nameBytesMax } from "./addresses.ts";
 import type { Call, Topology } from "./link.ts";
 import { plain, tableValue } from "./translation.ts";
 
@@ -21,7 +22,6 @@ export interface Request {
 
 class BadRequest extends Error {}
 
-const nameBytesMax = 255;
 const done = (): Response => [204, null];
 const counted = (_: Topology, messages: number): Response => [
   200,
@@ -156,7 +156,9 @@ function bind(fields: Fields): Request {
   const source = checkedName(fields.text("source"));
   const queue = fields.text("destination_queue");
   const destination = checkedName(queue ?? fields.text("destination_exchange"));
-  const about = { key: fields.text("binding_key") ?? "", arguments: fields.arguments(), nowait: false };
+  const key = fields.text("binding_key") ?? "";
+  if (key !== "") checkedName(key);
+  const about = { key, arguments: fields.arguments(), nowait: false };
   const call: Call =
     queue === undefined
       ? ["exchange.bind", { source, destination, ...about }]

@@ -1,6 +1,6 @@
 import rhea, { type Delivery, type Message, type Receiver } from "rhea";
 import type { Arguments, MethodName } from "../amqp/methods.ts";
-import { missingTarget, parseAddress } from "./addresses.ts";
+import { isShort, missingTarget, nameBytesMax, parseAddress } from "./addresses.ts";
 import type { Link, LinkConnection } from "./link.ts";
 import { fromAmqp1 } from "./translation.ts";
 
@@ -47,6 +47,12 @@ export class PublisherLink implements Link {
       "queue" in address
         ? ["", address.queue]
         : [address.exchange, address.key ?? String(message.subject ?? "")];
+    if (!isShort(key))
+      return this.#refuse(
+        delivery,
+        "amqp:invalid-field",
+        `A subject that is the routing key can have at most ${nameBytesMax} bytes.`,
+      );
     const publish = { exchange, key, mandatory: true, immediate: false };
     this.#waiting.set(++this.#published, delivery.remote_settled ? undefined : delivery);
     if (delivery.remote_settled) delivery.update(true);

@@ -8,11 +8,31 @@ export interface Section {
 }
 
 export const sectionCode = {
+  annotations: 0x72,
   properties: 0x73,
   applicationProperties: 0x74,
   data: 0x75,
   value: 0x77,
+  footer: 0x78,
 } as const;
+
+/** A descriptor can be a name instead of a code. These are in the order of their codes, from 0x70. */
+const sectionNames = [
+  "amqp:header:list",
+  "amqp:delivery-annotations:map",
+  "amqp:message-annotations:map",
+  "amqp:properties:list",
+  "amqp:application-properties:map",
+  "amqp:data:binary",
+  "amqp:amqp-sequence:list",
+  "amqp:amqp-value:*",
+  "amqp:footer:map",
+];
+
+function codeOf({ descriptor }: Typed): number {
+  const at = sectionNames.indexOf(descriptor?.value);
+  return at < 0 ? Number(descriptor?.value) : 0x70 + at;
+}
 
 interface Reader {
   readonly position: number;
@@ -29,7 +49,7 @@ export function sectionsOf(bytes: Buffer): readonly Section[] {
     const start = reader.position;
     const content = reader.read();
     sections.push({
-      code: Number(content.descriptor?.value),
+      code: codeOf(content),
       bytes: bytes.subarray(start, reader.position),
       content,
     });
@@ -51,19 +71,29 @@ export function withSections(message: Buffer, exact: readonly Section[]): Buffer
 }
 
 interface Inner {
-  readonly incoming: { on_transfer(frame: Transfer, receiver: unknown): void };
+  readonly incoming: {
+    on_transfer(frame: Transfer, receiver: { readonly _incomplete?: { format: number } }): void;
+  };
 }
 
 interface Transfer {
-  readonly performative: { message_format: number };
+  readonly performative: { message_format: number; more?: boolean; readonly aborted?: boolean };
 }
+
+/** The format of a message whose sender has aborted the transfer. rhea 3.0 would pass its first part on as a whole message. */
+export const abortedFormat = 2;
 
 /** Sets an unknown message format, so that rhea 3.0 does not decode messages. Decoding would lose the types of values. */
 export function keepEncoded(session: Session): void {
   const { incoming } = session as unknown as Inner;
   const take = incoming.on_transfer;
   incoming.on_transfer = (frame, receiver) => {
-    frame.performative.message_format = 1;
+    const { performative } = frame;
+    performative.message_format = performative.aborted ? abortedFormat : 1;
+    if (performative.aborted) {
+      performative.more = false;
+      if (receiver._incomplete !== undefined) receiver._incomplete.format = abortedFormat;
+    }
     take.call(incoming, frame, receiver);
   };
 }

@@ -1,7 +1,9 @@
+import { isUtf8 } from "node:buffer";
 import rhea, { type Message, type Typed } from "rhea";
 import { type Properties, readProperties, writeProperties } from "../amqp/properties.ts";
 import { FloatValue, shortened, type Table, type Value } from "../amqp/table.ts";
 import type { Content } from "../core/model.ts";
+import { isShort } from "./addresses.ts";
 import { isBody, type Section, sectionCode, sectionsOf, withSections } from "./sections.ts";
 
 /** This header contains the kind of body that a message had in AMQP 1.0. It is missing if the body was plain bytes. */
@@ -11,6 +13,9 @@ const exactHeader = "x-amqp-1.0-exact";
 /** This header marks messages that were converted to another format. */
 const convertedHeader = "x-original-content-type";
 const delivered = 2;
+const ttlMax = 0xffff_ffff;
+/** The annotations that the broker sets or changes. */
+const brokerAnnotations = /^x-(death|(first|last)-death-\w+|delay|delivery-count|stream-offset|problem)$/;
 
 type Data = { readonly typecode?: number; readonly content: Buffer | readonly Buffer[] };
 
@@ -29,20 +34,37 @@ export function fromAmqp1(
   if (exact.length > 0) headers.set(exactHeader, Buffer.concat(exact));
   const text = (value: unknown): string | undefined =>
     value === undefined || value === null ? undefined : String(value);
+  const ids = sections.find(({ code }) => code === sectionCode.properties)?.content.value ?? [];
+  // As in RabbitMQ, an id that is not a short text becomes a header.
+  const idOf = (field: number, header: string): string | undefined => {
+    const id = readableId(ids[field]);
+    if (id === undefined || (typeof id === "string" && isShort(id))) return id;
+    headers.set(header, id);
+  };
+  const [messageId, correlationId] = [idOf(0, "x-message-id"), idOf(5, "x-correlation-id")];
   const known: { [Name in keyof Properties]: Properties[Name] | undefined } = {
     contentType: text(message.content_type),
     contentEncoding: text(message.content_encoding),
     headers: headers.size === 0 ? undefined : headers,
     deliveryMode: message.durable === true ? delivered : 1,
     priority: message.priority,
-    correlationId: text(message.correlation_id),
+    correlationId,
     replyTo: text(message.reply_to),
     expiration: text(message.ttl),
-    messageId: text(message.message_id),
+    messageId,
     timestamp: message.creation_time && Math.floor(Number(message.creation_time) / 1_000),
     type: text(message.subject),
+    userId: text(message.user_id) || undefined,
   };
   return { properties: writeProperties(known as Properties), body };
+}
+
+function readableId(id: Typed | undefined): string | Buffer | undefined {
+  const value: unknown = id?.value ?? undefined;
+  if (!Buffer.isBuffer(value)) return value === undefined ? undefined : String(value);
+  if (id!.type.name === "Uuid") return `urn:uuid:${rhea.uuid_to_string(value)}`;
+  if (id!.type.name === "Ulong") return String(value.readBigUInt64BE());
+  return isUtf8(value) ? value.toString() : value;
 }
 
 function bodyOf(
@@ -67,10 +89,28 @@ function losesDetail({ code, content }: Section): boolean {
   const isPlain = (item: Typed): boolean => isString(item) || typeof item.value === "boolean";
   const isKept = (item: Typed, field: number): boolean =>
     item.value === null ||
-    (textFields.includes(field) && isString(item)) ||
-    (symbolFields.includes(field) && isSymbol(item));
+    (((textFields.includes(field) && isString(item)) || (symbolFields.includes(field) && isSymbol(item))) &&
+      isShort(item.value));
   if (code === sectionCode.properties) return !(content.value as Typed[]).every(isKept);
-  return code === sectionCode.applicationProperties && !(content.value as Typed[]).every(isPlain);
+  if (code !== sectionCode.annotations && code !== sectionCode.applicationProperties)
+    return code === sectionCode.footer;
+  // A header's name decides to which of these two sections it returns.
+  const returns = (name: string): boolean =>
+    isShort(name) && name.startsWith("x-") === (code === sectionCode.annotations);
+  return !pairsOf(content).every(([name, item]) => returns(name) && isPlain(item));
+}
+
+function pairsOf({ value: items }: Typed): readonly (readonly [name: string, item: Typed])[] {
+  const all: readonly Typed[] = Array.isArray(items) ? items : [];
+  return all.flatMap((item, at) => (at % 2 === 1 ? [[String(all[at - 1]!.value), item] as const] : []));
+}
+
+/** Whether the preserved sections of a message name another user than its property, which the broker verifies. */
+export function hasForeignUserId({ headers, userId }: Properties): boolean {
+  return preserved(headers?.get(exactHeader)).some(({ code, content }) => {
+    const claimed = code === sectionCode.properties ? String(content.value?.[1]?.value ?? "") : "";
+    return claimed !== "" && claimed !== userId;
+  });
 }
 
 export function tableValue(value: unknown): Value {
@@ -91,32 +131,44 @@ export function toAmqp1(
   const known = readProperties(properties);
   const headers = known.headers ?? new Map<string, Value>();
   const own: Record<string, unknown> = {};
-  const annotations: Record<string, unknown> = { "x-exchange": about.exchange, "x-routing-key": about.key };
+  const annotations: Record<string, unknown> = {};
   for (const [name, value] of headers) {
     if (name === bodyHeader || name === exactHeader) continue;
     // Application properties can have only simple values. Complex values and broker headers become message annotations.
     const isNote = name.startsWith("x-") || value instanceof Map || Array.isArray(value);
     (isNote ? annotations : own)[name] = plain(value);
   }
+  const exact = exactOf(body, headers);
+  const isAnnotations = ({ code }: Section): boolean => code === sectionCode.annotations;
+  for (const [name, item] of exact.filter(isAnnotations).flatMap(({ content }) => pairsOf(content))) {
+    if (brokerAnnotations.test(name) && name in annotations) continue;
+    annotations[name] = item;
+    delete own[name];
+  }
   const message: Record<string, unknown> = {
     durable: known.deliveryMode === delivered,
     priority: known.priority,
-    ttl: known.expiration === undefined ? undefined : Number(known.expiration),
+    ttl: known.expiration === undefined ? undefined : Math.min(Number(known.expiration), ttlMax),
     delivery_count: about.returns,
     message_id: known.messageId,
+    user_id: known.userId === undefined ? undefined : Buffer.from(known.userId),
     subject: known.type,
     reply_to: known.replyTo,
     correlation_id: known.correlationId,
     content_type: known.contentType,
     content_encoding: known.contentEncoding,
     creation_time: known.timestamp === undefined ? undefined : new Date(known.timestamp * 1_000),
-    message_annotations: annotations,
+    // A forwarded message still has the annotations of its earlier delivery.
+    message_annotations: { ...annotations, "x-exchange": about.exchange, "x-routing-key": about.key },
     application_properties: own,
     body: amqp1Body(body, headers.get(bodyHeader)),
   };
   const given = Object.entries(message).filter(([, value]) => value !== undefined);
   const encoded = rhea.message.encode(Object.fromEntries(given) as unknown as Message);
-  return withSections(encoded, exactOf(body, headers));
+  return withSections(
+    encoded,
+    exact.filter((section) => !isAnnotations(section)),
+  );
 }
 
 /** `mark`: the kind of body that the message had in AMQP 1.0. */
@@ -129,20 +181,22 @@ function amqp1Body(body: Uint8Array, mark: Value | undefined): unknown {
 /** The original sections that were preserved in headers. Messages that were converted to another format have none. */
 function exactOf(body: Uint8Array, headers: Table): readonly Section[] {
   if (headers.has(convertedHeader)) return [];
-  const read = (bytes: unknown, isWanted: (section: Section) => boolean): readonly Section[] => {
-    try {
-      return bytes instanceof Uint8Array ? sectionsOf(Buffer.from(bytes)).filter(isWanted) : [];
-    } catch {
-      // Any client can set these headers, so the value may be invalid.
-      return [];
-    }
-  };
   const isAbout = ({ code }: Section): boolean =>
-    code === sectionCode.properties || code === sectionCode.applicationProperties;
+    (code >= sectionCode.annotations && code <= sectionCode.applicationProperties) ||
+    code === sectionCode.footer;
   return [
-    ...read(headers.get(exactHeader), isAbout),
-    ...(headers.get(bodyHeader) === "message" ? read(body, isBody) : []),
+    ...preserved(headers.get(exactHeader)).filter(isAbout),
+    ...(headers.get(bodyHeader) === "message" ? preserved(body).filter(isBody) : []),
   ];
+}
+
+function preserved(bytes: unknown): readonly Section[] {
+  try {
+    return bytes instanceof Uint8Array ? sectionsOf(Buffer.from(bytes)) : [];
+  } catch {
+    // Any client can set these headers, so the value may be invalid.
+    return [];
+  }
 }
 
 /** Converts a value of a table to a value for rhea. */

@@ -125,7 +125,8 @@ export interface ClientOutput {
   stateReplaced(): void;
 }
 
-export type Content = Pick<Message, "properties" | "body">;
+/** A delivery from a queue also has `returns`. */
+export type Content = Pick<Message, "properties" | "body"> & Partial<Pick<Message, "returns">>;
 
 /** The number of bytes that a delivery adds to `Connection.unsent`. */
 export function costOf({ properties, body }: Content): number {

@@ -12,9 +12,9 @@ import { isTopicName, nameBytesMax } from "./topics.ts";
 export const header = {
   responseKey: "x-reply-to-topic",
   correlation: "x-correlation-id",
-  qos: qosHeader,
+  qos: qosHeader as string,
   /** The topic and the response topic, if they have dots, which routing keys cannot tell from slashes. */
-  topic: topicHeader,
+  topic: topicHeader as string,
   responseTopic: "x-mqtt-response-topic",
   retain: "x-mqtt-retain",
   isText: "x-mqtt-utf8",

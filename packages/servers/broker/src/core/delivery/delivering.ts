@@ -118,5 +118,6 @@ export function contentOf({ rules }: State, queue: Queue, message: Message): Con
   const header = isStream
     ? (["x-stream-offset", BigInt(message.position - 1)] as const)
     : (["x-delivery-count", countValue(rules, message.returns)] as const);
-  return { properties: edited(rules, message.properties, { headers: [header] }), body: message.body };
+  const { properties, body, returns } = message;
+  return { properties: edited(rules, properties, { headers: [header] }), body, returns };
 }
