@@ -15,7 +15,6 @@ export const differences: Readonly<Record<string, Scenario>> = {
   },
   "a delivery limit in a classic queue": (s, q) => s.declare(q, { "x-delivery-limit": 1 }),
   "an argument of streams in a classic queue": (s, q) => s.declare(q, { "x-max-age": "1h" }),
-  "an offset in a classic queue": (s, q) => s.declare(q).then(() => s.consume(q, { "x-stream-offset": 0 })),
   async "a dead letter for a full queue with reject-publish-dlx"(s, q) {
     await s.declare(q, { ...to(`${q}.full`), "x-max-length": 0 });
     await s.declare(`${q}.full`, {

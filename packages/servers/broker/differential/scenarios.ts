@@ -171,6 +171,7 @@ const refusals: Readonly<Record<string, Scenario>> = {
 };
 
 const streams: Readonly<Record<string, Scenario>> = {
+  "an offset in a classic queue": (s, q) => s.declare(q).then(() => s.consume(q, { "x-stream-offset": 0 })),
   ...each(
     "a stream from",
     [

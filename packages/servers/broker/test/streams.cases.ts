@@ -19,6 +19,16 @@ function begin(args = {}, overflow = { ...memoryOverflow, segmentBytes: 600 }) {
   return client;
 }
 
+test("a consumer that expects a stream takes no message from another queue", (t) => {
+  for (const args of [from("first"), { "x-stream-filter": "red" }]) {
+    const client = begin();
+    client.declare("q");
+    client.put("q", "kept");
+    t.deepEqual([client.consume("q", args), client.bodies("q")], [406, ["kept"]]);
+    t.deepEqual([client.consume("q"), client.texts()], [undefined, ["kept"]]);
+  }
+});
+
 test("a consumer of a stream begins at its offset, and gets later messages too", (t) => {
   const starts = [
     [undefined, 12],

@@ -1,6 +1,6 @@
 import { AmqpError } from "../../amqp/codes.ts";
 import type { Arguments } from "../../amqp/methods.ts";
-import { shortened } from "../../amqp/table.ts";
+import { shortened, type Table } from "../../amqp/table.ts";
 import type { Channel, Consumer, Queue } from "../model.ts";
 import { replyAddressOf, replyTo } from "../publishing/publishing.ts";
 import { queueOf } from "../queues/declaring.ts";
@@ -32,7 +32,10 @@ export function consume(state: State, channel: Channel, args: Arguments<"basic.c
   const queue = isReply ? undefined : queueOf(channel, args.queue);
   if (queue === undefined && !noAck) throw new AmqpError(406, "reply consumer cannot acknowledge");
   const reading = queue?.isStream && { cursor: openCursor(state, channel, queue, args) };
-  if (queue !== undefined && !queue.isStream) checkExclusive(queue, exclusive);
+  if (queue !== undefined && !queue.isStream) {
+    if (state.rules >= 6) checkNoStreamArguments(queue, table);
+    checkExclusive(queue, exclusive);
+  }
   const given = table.get("x-priority") ?? 0;
   const priority = typeof given === "bigint" ? shortened(given) : given;
   if (typeof priority !== "number") throw new AmqpError(406, "x-priority must be a whole number");
@@ -53,6 +56,16 @@ export function startDelivery(state: State, consumer: Consumer): void {
 
 function generatedTag({ connection }: Channel): string {
   return `amq.ctag-${connection.salt}${(++connection.names).toString(36)}`;
+}
+
+/** Such a consumer expects its messages to stay in the queue. */
+function checkNoStreamArguments({ name, vhost }: Queue, table: Table): void {
+  for (const argument of ["x-stream-offset", "x-stream-filter"])
+    if (table.has(argument))
+      throw new AmqpError(
+        406,
+        `invalid arg '${argument}' for ${named("queue", name, vhost)}: remove it, or use a stream`,
+      );
 }
 
 function checkExclusive(queue: Queue, exclusive: boolean): void {

@@ -388,7 +388,10 @@ export class BrokerModel extends Queues {
       const filter = table.get("x-stream-filter");
       consumer.wants = (value) =>
         !filter || (value ? value === filter : table.get("x-stream-match-unfiltered"));
-    } else refuseIf(queue.consumers.length > 0 && (exclusive || queue.consumers[0].exclusive), 403);
+    } else {
+      refuseIf(table.has("x-stream-offset") || table.has("x-stream-filter"), 406);
+      refuseIf(queue.consumers.length > 0 && (exclusive || queue.consumers[0].exclusive), 403);
+    }
     channel.consumers.set(tag, consumer);
     answer({ tag });
     if (queue === undefined) return;
