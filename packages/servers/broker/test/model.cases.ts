@@ -217,7 +217,7 @@ test("clients receive exactly what the model promises, also from restored member
       draw: (_random, _machine, at, run) => drawEntry(model, at, run),
       observe: ({ state }) => [state.nextDue, [...state.replyConsumers.keys()].sort()],
       inspect: (machine, entry, _result, _run, { at, emitted }) => {
-        deepEqual(emitted, model.apply(entry, at.time));
+        deepEqual(emitted, model.apply(entry, at));
         compareState(machine, model);
         checkState(machine);
       },

@@ -47,7 +47,8 @@ export abstract class BrokerMachine {
     return rules;
   }
 
-  apply(entry: Entry, { time }: LogPosition): null {
+  apply(entry: Entry, position: LogPosition): null {
+    const { time } = position;
     const { state } = this;
     if (entry.rules !== undefined) {
       if (state.rules < 6 && entry.rules >= 6) convertToRules6(state);
@@ -56,7 +57,7 @@ export abstract class BrokerMachine {
       if (entry.rules >= 2) state.scheduleAll();
       return null;
     }
-    state.advance(time, entry.wall);
+    state.advance(entry, position);
     const node = this.#senderOf(entry);
     for (const other of state.nodes.values())
       if (!other.isOver && other.expiresAt <= time) endNode(state, other);

@@ -1,5 +1,8 @@
+import type { LogPosition } from "@coterie/state-machine";
 import { AmqpError } from "../amqp/codes.ts";
 import { Access } from "./access/access.ts";
+import { Downtime } from "./downtime.ts";
+import type { Entry } from "./entries.ts";
 import type { DelayedMessage, Message } from "./message.ts";
 import type { ClientOutput, Consumer, Node, Queue, Vhost } from "./model.ts";
 import { MqttState } from "./mqtt/mqtt-state.ts";
@@ -33,8 +36,7 @@ export class State {
   wall = 0;
   /** The most that a node's clock has been ahead of log time. Log time stops without a leader, but delays must go on. */
   wallOffset = 0;
-  /** How much `wallOffset` has grown since version 6 of the rules. Earlier messages thus keep the time that they had left. */
-  expiryOffset = 0;
+  readonly downtime: Downtime = new Downtime();
   /** The version of the broker's rules that applies: see `latestRules`. */
   rules = 0;
   readonly nodes: Map<string, Node> = new Map();
@@ -74,20 +76,16 @@ export class State {
 
   /** The clock by which messages expire. Unlike log time, it goes on while the broker is down. */
   get expiryTime(): number {
-    return this.time + this.expiryOffset;
+    return this.time + this.downtime.totalMs;
   }
 
   /** Advances the clocks to those of an entry. */
-  advance(time: number, wall: number): void {
+  advance({ node, wall }: Entry, { time, term }: LogPosition): void {
     this.time = time;
     this.wall = Math.max(this.wall, wall);
-    const growth = Math.floor(wall - time) - this.wallOffset;
-    if (this.rules < 2 || growth <= 0) return;
-    this.wallOffset += growth;
-    if (this.rules < 6) return;
-    this.expiryOffset += growth;
+    if (this.rules >= 2) this.wallOffset = Math.max(this.wallOffset, Math.floor(wall - time));
     // Timers are in log time, because an unused queue must not expire while its clients cannot connect.
-    this.scheduleAll();
+    if (this.rules >= 6 && this.downtime.observe(node, wall, time, term)) this.scheduleAll();
   }
 
   /** The log time at which the next queue timer, delayed message or MQTT session is due. */
@@ -124,7 +122,7 @@ export class State {
     const at = queue.isStream
       ? streamDueAt(queue)
       : Math.min(
-          (this.nextToExpire(queue)?.expiresAt ?? Number.POSITIVE_INFINITY) - this.expiryOffset,
+          (this.nextToExpire(queue)?.expiresAt ?? Number.POSITIVE_INFINITY) - this.downtime.totalMs,
           isUsed ? Number.POSITIVE_INFINITY : queue.usedAt + queue.settings.expiresMs,
         );
     if (at === queue.dueAt) return;

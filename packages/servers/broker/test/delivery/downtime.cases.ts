@@ -1,5 +1,6 @@
 // Log time stops while the broker is down. The TTLs of messages go on.
 import test from "ava";
+import { rulesEntry } from "../../src/core/entries.ts";
 import { TestChannel, table } from "../support/channel.ts";
 import { Harness } from "../support/harness.ts";
 import { HeldNode } from "../support/held-node.ts";
@@ -73,6 +74,54 @@ test("logs of version 5 replay without their downtime", (t) => {
   const client = start(5);
   client.harness.downtime = 7_000;
   t.is(client.get("q").text, "own");
+});
+
+const restore = ({ machine }) => machine.restore(ReadableStream.from([...machine.snapshot()]));
+
+test("the stop for the upgrade does not count, wherever a snapshot is taken", async (t) => {
+  for (const rules of [1, 5])
+    for (const snapshotAt of [0, 1, 2, 3]) {
+      const client = start(rules);
+      const { harness } = client;
+      const steps = [
+        () => Object.assign(harness, { downtime: 3_600_000, term: 2 }),
+        () => harness.machine.apply(rulesEntry(6), { index: 99, time: 0, term: 2 }),
+        () => harness.apply([]),
+        () => harness.apply([], "b"),
+      ];
+      for (const [at, step] of steps.entries()) {
+        step();
+        if (at === snapshotAt) await restore(harness);
+      }
+      t.is(harness.machine.state.nextDue, 4_000);
+      Object.assign(harness, { downtime: 3_603_000, term: 3 }).apply([]);
+      t.is(harness.machine.state.nextDue, 1_000);
+    }
+});
+
+test("a clock that is wrong, drifts, or jumps and returns neither expires messages nor hides downtime", async (t) => {
+  const client = start();
+  const { harness } = client;
+  const { state } = harness.machine;
+  client.declare("long");
+  client.publish("", "long", "kept", { expiration: "60000" });
+  const write = (node, downtime) => Object.assign(harness, { downtime }).apply([], node);
+  harness.term = 1;
+  write("b", 0);
+  write("wrong", 3_600_000);
+  for (let i = 0; i < 3; i++) {
+    harness.time += 5_000;
+    write("a", 0);
+  }
+  state.scheduleAll = () => t.fail("all timers are set again");
+  for (const ahead of [1, 2, 7_200_000, 0]) write("b", ahead);
+  t.is(state.nextDue, 60_000);
+  await restore(harness);
+  // The first entry of the next term has waited for its leader.
+  harness.term = 2;
+  for (const downtime of [15_000, 20_000]) write("b", downtime);
+  write("wrong", 3_620_000);
+  t.is(harness.machine.state.nextDue, 40_000);
 });
 
 test("an entry that is proposed again has the current time", async (t) => {

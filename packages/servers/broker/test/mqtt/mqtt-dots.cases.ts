@@ -67,14 +67,14 @@ test("a log of 1.2.0 replays to the snapshot of 1.2.0", (t) => {
 test("the sessions, retained messages and TTLs of 1.2.0 go on", async (t) => {
   const node = await HeldNode.start({}, { now: 1_000 });
   const { machine } = node.server;
-  // The upgrade takes ten seconds.
+  // The upgrade takes ten seconds, which do not count.
   node.host.clock.wall = () => node.now + 1_000_000 + 3_600_000 + 10_000;
   await machine.restore(ReadableStream.from([Buffer.from(stored.snapshot, "base64")]));
   machine.apply(rulesEntry(6), { index: 0, time: 1_000 });
   await node.settle();
   t.deepEqual(
     node.server.messages("jobs").map(({ body }) => `${Buffer.from(body)}`),
-    ["60000"],
+    ["5000", "60000"],
   );
 
   const [device, other] = [await node.mqtt("device", { clean: false }), await node.mqtt("o")];

@@ -84,6 +84,7 @@ export class Harness {
   time = 0;
   /** How long log time has stood still. */
   downtime = 0;
+  term: number | undefined;
   #index = 0;
   readonly #numbers: Map<string, number> = new Map();
 
@@ -104,7 +105,7 @@ export class Harness {
     const wall = 1_000_000 + time + this.downtime;
     const entry = machine.commands.encode({ node, life, number, wall, operations });
     const from = this.output.lines.length;
-    machine.apply(machine.commands.decode(entry), { index: ++this.#index, time });
+    machine.apply(machine.commands.decode(entry), { index: ++this.#index, time, term: this.term });
     return this.output.lines.slice(from);
   }
 

@@ -35,6 +35,11 @@ export function stateOf({ state }) {
     const fields = Object.entries(value).filter(([, item]) => item !== undefined);
     return Object.fromEntries(fields.map(([name, item]) => [name, copy(item, name)]));
   };
-  const { overflow: _, output: __, queuesWithFormat, ...fields } = state;
+  const {
+    overflow: _,
+    output: __,
+    queuesWithFormat,
+    ...fields
+  } = { ...state, downtime: state.downtime.stored() };
   return copy({ ...fields, formatted: [...queuesWithFormat].map(nameOf).sort(), nextDue: state.nextDue });
 }

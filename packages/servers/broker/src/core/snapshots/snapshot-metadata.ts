@@ -14,11 +14,11 @@ import type {
 
 /** Records of the whole state except the queued messages. */
 export function metadataRecords(state: State): readonly StoredRecord[] {
-  const { time, wall, rules, wallOffset, expiryOffset } = state;
+  const { time, wall, rules, wallOffset } = state;
   const later = {
     ...(rules >= 2 && { wallOffset }),
     ...(rules >= 3 && { access: state.access.stored() }),
-    ...(rules >= 6 && { expiryOffset }),
+    ...(rules >= 6 && { downtime: state.downtime.stored() }),
   };
   const metadata: StoredRecord[] = [{ format: 1, time, wall, rules, ...later }];
   const vhosts = [...state.vhosts.values()];

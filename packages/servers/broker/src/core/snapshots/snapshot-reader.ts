@@ -36,8 +36,9 @@ export async function readSnapshot(
     if ("format" in record) {
       if (record.format !== 1)
         throw new Error(`This snapshot has format ${String(record.format)}: run the release that wrote it.`);
-      const { time, wall, rules = 0, wallOffset = 0, expiryOffset = 0 } = record;
-      Object.assign(state, { time, wall, rules, wallOffset, expiryOffset });
+      const { time, wall, rules = 0, wallOffset = 0 } = record;
+      Object.assign(state, { time, wall, rules, wallOffset });
+      if (record.downtime !== undefined) state.downtime.restore(record.downtime);
       if (record.access !== undefined) state.access.restore(record.access);
       isBegun = true;
     } else if ("node" in record && "connections" in record) restoreNode(state, record);

@@ -1,4 +1,5 @@
 import type { StoredAccess } from "../access/access.ts";
+import type { StoredDowntime } from "../downtime.ts";
 import type { DelayedMessage } from "../message.ts";
 import type { Channel, Connection, Consumer, Node, Queue, QueueFlags } from "../model.ts";
 import type { StoredMqtt } from "../mqtt/mqtt-records.ts";
@@ -20,7 +21,7 @@ interface SnapshotHeader {
   /** Since version 3 of the rules. */
   readonly access?: StoredAccess;
   /** Since version 6 of the rules. */
-  readonly expiryOffset?: number;
+  readonly downtime?: StoredDowntime;
 }
 
 /** Identifies a channel. Channel 0 is the connection itself. */

@@ -12,12 +12,18 @@ const without = (list, item) => list.filter((other) => other !== item);
 
 export class BrokerModel extends Queues {
   nodes = new Map();
+  /** When each node's clock has started, by the clock of the TTLs. */
+  origins = new Map();
   vhosts = new Map(vhostNames.map((name) => [name, new Vhost(name, this.reach)]));
 
   /** Returns what clients receive. */
-  apply({ node: id, life, number, wall, operations }, time) {
+  apply({ node: id, life, number, wall, operations }, { time, term }) {
+    if (term !== this.term) Object.assign(this, { term, electedAt: time });
+    if (!this.origins.has(id) || time - this.electedAt > 10_000)
+      this.origins.set(id, wall - time - this.downtime);
     Object.assign(this, {
       time,
+      downtime: Math.max(this.downtime, wall - time - this.origins.get(id)),
       wall: Math.max(this.wall, wall),
       wallOffset: Math.max(this.wallOffset, wall - time),
     });

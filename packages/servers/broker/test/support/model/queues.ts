@@ -34,6 +34,7 @@ export class Queues {
   time = 0;
   wall = 0;
   wallOffset = 0;
+  downtime = 0;
   delayed = [];
   /** Queues that may have something to deliver, to expire or to drop. */
   changed = new Set();
@@ -92,7 +93,7 @@ export class Queues {
         properties: withHeaders(properties, ["x-delay", -delayMs]),
         priority: properties.priority ?? 0,
       };
-      this.delayed.push({ vhost, name, keys, message: delayed, at: this.now + delayMs });
+      this.delayed.push({ vhost, name, keys, message: delayed, at: this.time + this.wallOffset + delayMs });
     }
     return { queues, isDelayed: delaying.length > 0 };
   }
@@ -165,15 +166,15 @@ export class Queues {
     return Math.ceil(((queue.messages[0]?.addedAt ?? never) + queue.ageMsMax) / 1_000) * 1_000;
   }
 
-  /** TTLs and delays follow the nodes' clocks. */
+  /** TTLs include the downtime. */
   get now() {
-    return this.time + this.wallOffset;
+    return this.time + this.downtime;
   }
 
   dueAt(queue) {
     if (queue.type === "stream") return Math.max(this.#removalAt(queue), queue.usedAt + 1);
     const unusedAt = queue.consumers.length > 0 ? never : queue.usedAt + queue.expiresMs;
-    return Math.min(unusedAt, (this.#nextToExpire(queue)?.expiresAt ?? never) - this.wallOffset);
+    return Math.min(unusedAt, (this.#nextToExpire(queue)?.expiresAt ?? never) - this.downtime);
   }
 
   expire(queue, by) {
@@ -276,7 +277,7 @@ export class Queues {
   publishDelayed() {
     for (;;) {
       const [next] = this.delayed.toSorted((a, b) => a.at - b.at);
-      if (!(next?.at <= this.now)) return;
+      if (!(next?.at <= this.time + this.wallOffset)) return;
       this.delayed.splice(this.delayed.indexOf(next), 1);
       const { vhost, name, keys, message } = next;
       if (vhost.exchanges.has(name))
