@@ -1,6 +1,7 @@
 // Between MQTT clients, a dot is an ordinary character. AMQP clients see the routing keys of RabbitMQ.
 import { readFileSync } from "node:fs";
 import test from "ava";
+import { writeProperties } from "../../src/amqp/properties.ts";
 import { rulesEntry } from "../../src/core/entries.ts";
 import { table } from "../support/channel.ts";
 import { declare, Harness } from "../support/harness.ts";
@@ -29,6 +30,23 @@ test("MQTT clients reach each other by levels, and AMQP clients by the routing k
   await amqp.ask([1, "basic.publish", { exchange: "amq.topic", key: "s.10.7.heat" }, Buffer.from("amqp")]);
   for (const filter in expected) t.is(texts(await clients[filter].ask()), expected[filter], filter);
   t.is(node.queue().messages, 3);
+});
+
+test("an AMQP client that answers with the headers of an MQTT message still uses the routing key", async (t) => {
+  const node = await HeldNode.start();
+  const [amqp, device] = [await node.amqp(), await node.mqtt("device")];
+  await device.ask(subscribe("d/10.7/down"));
+  for (const more of [{}, { "x-mqtt-topic": "d/10.7/up" }]) {
+    const properties = writeProperties({ headers: table({ "x-mqtt-publish-qos": 0, ...more }) });
+    await amqp.ask([
+      1,
+      "basic.publish",
+      { exchange: "amq.topic", key: "d.10.7.down" },
+      Buffer.from("x"),
+      properties,
+    ]);
+    t.is(texts(await device.ask()), "x");
+  }
 });
 
 test("a will with a dot is routed and retained by its levels", async (t) => {

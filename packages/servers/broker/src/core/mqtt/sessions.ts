@@ -108,12 +108,7 @@ function publishWill(state: State, { vhost }: Session, { key, body, ...will }: W
   if (known.timestamp !== undefined) known.timestamp = Math.floor(state.wall / 1_000);
   const message = { exchange: mqttExchange, key, properties: writeProperties(known), body };
   if (will.retain) retain(state, vhost, key, message);
-  for (const queue of route(
-    state,
-    vhost,
-    exchangeOf(vhost, mqttExchange),
-    [key],
-    () => known.headers ?? new Map(),
-  ))
+  const [exchange, headers] = [exchangeOf(vhost, mqttExchange), known.headers ?? new Map()];
+  for (const queue of route(state, vhost, exchange, [key], () => headers, undefined, undefined, true))
     offer(state, queue, message, { expiryMs: expiryOf(known), priority: 0 });
 }

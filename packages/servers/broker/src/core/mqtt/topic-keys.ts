@@ -19,11 +19,18 @@ export function exactKeyOf(topic: string): string {
   return topic.replace(/[/.+]/g, (sign) => (sign === "/" ? "." : sign === "." ? "/" : "*"));
 }
 
-/** The exact key of a message with this routing key. Undefined if no MQTT client has published it. */
-export function exactKeyOfMessage(key: string, headers: Table | undefined): string | undefined {
-  if (!headers?.has(qosHeader)) return undefined;
-  const topic = headers.get(topicHeader);
-  return topic === undefined ? key : exactKeyOf(topicOf(key, topic));
+/**
+ * The exact key of a message with this routing key. Undefined for a message from AMQP, unless it still has its topic. The QoS
+ * header is only a hint at the origin, because an AMQP client can copy it into its reply.
+ */
+export function exactKeyOfMessage(
+  key: string,
+  headers: Table | undefined,
+  isFromMqtt: boolean = headers?.has(qosHeader) === true,
+): string | undefined {
+  const topic = headers?.get(topicHeader);
+  if (typeof topic === "string" && keyOf(topic) === key) return exactKeyOf(topic);
+  return isFromMqtt ? key : undefined;
 }
 
 /** The exact key of a binding's filter. It counts only if it fits the binding key, for which the permission was checked. */

@@ -69,10 +69,11 @@ export function publish(
 
   const listener = name === "" ? replyConsumerAt(state, vhost, key) : undefined;
   const keys = listener === undefined ? keysOf(key, known) : [];
+  const isFromMqtt = state.mqtt.sessionOf(channel.connection) !== undefined;
   const delaying: Exchange[] = [];
   const queues =
     listener === undefined
-      ? route(state, vhost, exchange, keys, () => known.headers ?? empty, delaying, properties)
+      ? route(state, vhost, exchange, keys, () => known.headers ?? empty, delaying, properties, isFromMqtt)
       : [];
   // A transaction that had room in its dry run must not fail halfway.
   if (delaying.length > 0 && (isDryRun || !validatesAhead(state, channel))) checkRoomToDelay(state);

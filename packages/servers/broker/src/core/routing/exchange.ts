@@ -102,7 +102,13 @@ export class Exchange implements BindingTarget {
   }
 
   /** The bindings that match a message. `headers` is called only if the exchange needs them. */
-  route(rules: number, key: string, headers: () => Table, properties?: Uint8Array): Iterable<Binding> {
+  route(
+    rules: number,
+    key: string,
+    headers: () => Table,
+    properties: Uint8Array | undefined,
+    isFromMqtt: boolean,
+  ): Iterable<Binding> {
     switch (this.routing) {
       case "direct":
         return this.#byKey.get(key) ?? [];
@@ -111,7 +117,7 @@ export class Exchange implements BindingTarget {
       case "topic": {
         const byKey = this.#topics.match(key);
         if (rules < 6 || this.#subscriptions === undefined) return byKey;
-        return this.#subscriptions.refine(byKey, key, exactKeyOfMessage(key, headers()));
+        return this.#subscriptions.refine(byKey, key, exactKeyOfMessage(key, headers(), isFromMqtt));
       }
       case "x-consistent-hash":
         this.#ring ??= new HashRing(this.bindings);

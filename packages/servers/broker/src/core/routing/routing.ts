@@ -16,6 +16,7 @@ export function route(
   headers: () => Table,
   delaying?: Exchange[],
   properties?: Uint8Array,
+  isFromMqtt = false,
 ): Iterable<Queue> {
   // The most common case: the default exchange and one queue.
   if (from.name === "" && keys.length === 1) {
@@ -37,7 +38,7 @@ export function route(
       const named = exchange.name === "" ? vhost.queues.get(key) : undefined;
       if (named !== undefined) queues.add(named);
       isRouted ||= named !== undefined;
-      for (const { target } of exchange.route(rules, key, headers, properties)) {
+      for (const { target } of exchange.route(rules, key, headers, properties, isFromMqtt)) {
         isRouted = true;
         if (target instanceof Exchange) exchanges.add(target);
         else queues.add(target as Queue);
