@@ -100,8 +100,10 @@ export class ConsumerLink implements Link {
     const missing = missingTarget(vhost, parseAddress(this.link.source?.address));
     if (missing !== undefined) return this.link.close(missing);
     this.#isStream = vhost?.queues.get(this.#queue)?.settings.type === "stream";
-    if (this.#isStream) this.#updatePrefetch();
-    else if (this.#needsStream !== undefined) this.#refuse(this.#needsStream);
+    if (this.#isStream) {
+      this.#updatePrefetch();
+      if (this.#needsStream !== undefined && this.#draining > 0) this.drain();
+    } else if (this.#needsStream !== undefined) this.#refuse(this.#needsStream);
   }
 
   #refuse(description: string): void {
@@ -118,6 +120,7 @@ export class ConsumerLink implements Link {
   /** The client requests all messages that are available now, and a notification when there are no more. */
   drain(): void {
     this.#draining = 2;
+    if (this.#needsStream !== undefined && !this.#isStream) return;
     // The first request lets the broker deliver more messages. They arrive before the response to the second request.
     const prefetch = { size: 0, count: Math.max(1, this.#limit), global: true };
     for (let i = 0; i < this.#draining; i++) this.#connection.call(this.#channel, "basic.qos", prefetch);

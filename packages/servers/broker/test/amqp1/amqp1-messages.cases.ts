@@ -187,3 +187,26 @@ test("clients of AMQP 0-9-1 get ids that are not cut or garbled", (t) => {
   t.is(headers.get("x-message-id"), "n".repeat(300));
   t.deepEqual(Buffer.from(headers.get("x-correlation-id")), bytes);
 });
+
+test("a link that drains a stream at once gets its messages, also with a filter or as a browser", async (t) => {
+  const { node, old, client, got, send } = await start();
+  await old.ask([
+    1,
+    "queue.declare",
+    { ...declare, durable: true, queue: "s", arguments: table({ "x-queue-type": "stream" }) },
+  ]);
+  await send({ body: "x", subject: "a" }, "s");
+  await node.wait(10);
+  const first = { "rabbitmq:stream-offset-spec": "first" };
+  for (const source of [
+    { filter: first },
+    { filter: first, distribution_mode: "copy" },
+    { filter: { ...first, "amqp:properties-filter": { subject: "a" } } },
+  ]) {
+    const receiver = client.open_receiver({ source: { address: "s", ...source }, credit_window: 0 });
+    receiver.add_credit(5);
+    receiver.drain_credit();
+    await node.run();
+    t.is(got.splice(0).length, 1, JSON.stringify(source));
+  }
+});
