@@ -15,20 +15,23 @@ export function isShort(text: string): boolean {
 }
 
 /** RabbitMQ 3's addresses. As a plain name, such an address would collect its messages in a new queue. */
-const earlierFormat = /^\/(exchange|topic|queue|amq\/queue)\//;
+const earlierFormat = /^\/(exchange|topic|amq\/queue)\//;
 
-/** Parses RabbitMQ 4's `/queues/NAME` and `/exchanges/NAME/KEY`, or a plain queue name. Returns undefined for anything else. */
-export function parseAddress(address: unknown): LinkAddress | undefined {
+/** Parses `/queues/NAME`, `/exchanges/NAME/KEY`, `/queue/NAME` or a plain queue name. Returns undefined for anything else. */
+export function parseAddress(address: unknown, vhost: Vhost | undefined): LinkAddress | undefined {
   if (typeof address !== "string" || address === "" || earlierFormat.test(address)) return undefined;
-  const parsed = split(address);
+  const parsed = split(address, vhost);
   if (parsed === undefined) return undefined;
   return ("queue" in parsed ? [parsed.queue] : [parsed.exchange, parsed.key ?? ""]).every(isShort)
     ? parsed
     : undefined;
 }
 
-function split(address: string): LinkAddress | undefined {
+function split(address: string, vhost: Vhost | undefined): LinkAddress | undefined {
   const [, kind, name, key, more] = address.startsWith("/") ? address.split("/") : [];
+  // 1.x has declared a queue with the whole address as its name, which may still have messages.
+  if (kind === "queue" && name && key === undefined && !vhost?.queues.has(address))
+    return { queue: name.replaceAll("%2F", "/"), autoDeclare: true };
   if (kind !== "queues" && kind !== "exchanges") return { queue: address, autoDeclare: true };
   if (!name || more !== undefined || (kind === "queues" && key !== undefined)) return undefined;
   try {

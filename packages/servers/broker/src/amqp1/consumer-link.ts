@@ -68,7 +68,7 @@ export class ConsumerLink implements Link {
       this.link.set_source({ address: this.#queue, dynamic: true });
       return connection.declare(this.#channel, this.#queue, true);
     }
-    const address: LinkAddress | undefined = parseAddress(source?.address);
+    const address: LinkAddress | undefined = parseAddress(source?.address, connection.topology.vhost);
     if (address === undefined) return connection.rejectAddress(this);
     if (this.#filters.hasSql) return this.#refuse("SQL filters are not supported. Use property filters.");
     if (source.distribution_mode === "copy" && "queue" in address)
@@ -97,7 +97,7 @@ export class ConsumerLink implements Link {
   /** The log has reached the link's attachment. */
   #onOpen(): void {
     const { vhost } = this.#connection.topology;
-    const missing = missingTarget(vhost, parseAddress(this.link.source?.address));
+    const missing = missingTarget(vhost, parseAddress(this.link.source?.address, vhost));
     if (missing !== undefined) return this.link.close(missing);
     this.#isStream = vhost?.queues.get(this.#queue)?.settings.type === "stream";
     if (this.#isStream) {

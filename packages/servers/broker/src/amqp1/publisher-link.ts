@@ -1,6 +1,6 @@
 import rhea, { type Delivery, type Message, type Receiver } from "rhea";
 import type { Arguments, MethodName } from "../amqp/methods.ts";
-import { isShort, missingTarget, nameBytesMax, parseAddress } from "./addresses.ts";
+import { isShort, type LinkAddress, missingTarget, nameBytesMax, parseAddress } from "./addresses.ts";
 import type { Link, LinkConnection } from "./link.ts";
 import { fromAmqp1 } from "./translation.ts";
 
@@ -11,6 +11,7 @@ export class PublisherLink implements Link {
   readonly #channel: number;
   /** Undefined if the link has no target address. Each message then has its own address. */
   readonly #address: string | undefined;
+  readonly #target: LinkAddress | undefined;
   /** Unconfirmed deliveries by publish number. The value is undefined if the client has already settled the delivery. */
   readonly #waiting: Map<number, Delivery | undefined> = new Map();
   #published = 0;
@@ -24,15 +25,16 @@ export class PublisherLink implements Link {
     this.#address = link.target?.address || undefined;
     link.set_target({ address: this.#address as string });
     connection.call(channel, "confirm.select", { nowait: true });
-    if (this.#address !== undefined && parseAddress(this.#address) === undefined)
-      connection.rejectAddress(this);
-    else if (this.#address !== undefined) connection.declareIfMissing(channel, parseAddress(this.#address)!);
+    this.#target = parseAddress(this.#address, connection.topology.vhost);
+    if (this.#target !== undefined) connection.declareIfMissing(channel, this.#target);
+    else if (this.#address !== undefined) connection.rejectAddress(this);
   }
 
   /** `bytes`: the encoded message. */
   take(bytes: Buffer, delivery: Delivery): void {
     const message = rhea.message.decode(bytes) as unknown as Message;
-    const address = parseAddress(this.#address ?? message.to);
+    const address =
+      this.#address === undefined ? parseAddress(message.to, this.#connection.topology.vhost) : this.#target;
     if (address === undefined)
       return this.#refuse(delivery, "amqp:not-found", "The message has no valid address in its field `to`.");
     const { properties, body } = fromAmqp1(message, bytes);
@@ -66,7 +68,7 @@ export class PublisherLink implements Link {
   onMethod<Name extends MethodName>(name: Name, _args: Arguments<Name>): void {
     if (name === "basic.return") this.#isReturned = true;
     if (name !== "channel.open-ok") return;
-    const missing = missingTarget(this.#connection.topology.vhost, parseAddress(this.#address));
+    const missing = missingTarget(this.#connection.topology.vhost, this.#target);
     if (missing !== undefined) this.link.close(missing);
   }
 

@@ -135,7 +135,6 @@ test("names that would be misread are refused", async (t) => {
   for (const address of [
     "/exchange/amq.direct/k",
     "/topic/a",
-    "/queue/q",
     "/amq/queue/q",
     long,
     `/exchanges/amq.topic/${long}`,
@@ -209,4 +208,19 @@ test("a link that drains a stream at once gets its messages, also with a filter 
     await node.run();
     t.is(got.splice(0).length, 1, JSON.stringify(source));
   }
+});
+
+test("an address /queue/NAME is the queue NAME, unless a queue has the whole address as its name", async (t) => {
+  const { node, old, send, receive, got } = await start();
+  await old.ask([1, "queue.declare", { ...declare, queue: "/queue/old" }]);
+  for (const name of ["q", "new", "old"]) await send({ body: name }, `/queue/${name}`);
+  t.deepEqual(
+    ["q", "new", "/queue/old"].map((name) => node.queue(name)?.messages),
+    [1, 1, 1],
+  );
+  for (const name of ["q", "new", "old"]) await receive({ address: `/queue/${name}` });
+  t.deepEqual(
+    got.map(({ message }) => message.body),
+    ["q", "new", "old"],
+  );
 });
