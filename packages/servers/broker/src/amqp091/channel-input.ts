@@ -1,9 +1,8 @@
 import { AmqpError, MalformedError } from "../amqp/codes.ts";
 import { DecodeCache } from "../amqp/decode-cache.ts";
 import { type Arguments, idOf, inTransaction, methodBytes, methodId, readMethod } from "../amqp/methods.ts";
-import { readProperties } from "../amqp/properties.ts";
 import { Reader } from "../amqp/reader.ts";
-import { hasForeignUserId } from "../amqp1/translation.ts";
+import { withOwnUserId } from "../amqp1/translation.ts";
 import { withTags } from "../core/delivery/attached-tags.ts";
 import type { Operation } from "../core/entries.ts";
 import type { Server } from "../node/server.ts";
@@ -26,15 +25,8 @@ interface PartialMessage {
   readonly parts: Uint8Array[];
 }
 
-/** The broker only validates the properties. Consumers get the publisher's bytes. */
-const validated = new DecodeCache((properties) => {
-  if (hasForeignUserId(readProperties(properties)))
-    throw new AmqpError(
-      406,
-      "the header x-amqp-1.0-exact has another user id than the property user_id: remove that header",
-    );
-  return properties;
-});
+/** Validates the properties. Consumers get the publisher's bytes, unless a header has another user id. */
+const validated = new DecodeCache(withOwnUserId);
 
 const noBytes = new Uint8Array();
 

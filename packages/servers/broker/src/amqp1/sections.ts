@@ -34,6 +34,11 @@ function codeOf({ descriptor }: Typed): number {
   return at < 0 ? Number(descriptor?.value) : 0x70 + at;
 }
 
+interface Writer {
+  write(value: Typed): void;
+  toBuffer(): Buffer;
+}
+
 interface Reader {
   readonly position: number;
   remaining(): number;
@@ -68,6 +73,15 @@ export function withSections(message: Buffer, exact: readonly Section[]): Buffer
     exact.some((other) => other.code === section.code || (isBody(other) && isBody(section)));
   const all = [...sectionsOf(message).filter((section) => !isReplaced(section)), ...exact];
   return Buffer.concat(all.sort((a, b) => a.code - b.code).map(({ bytes }) => bytes));
+}
+
+/** Encodes a section that is a list, with another value in one field. */
+export function withField({ code, content }: Section, field: number, value: unknown): Buffer {
+  const { types } = rhea;
+  const fields = types.wrap_list((content.value as unknown[]).with(field, value));
+  const writer = new (types as unknown as { readonly Writer: new () => Writer }).Writer();
+  writer.write(types.wrap_described(fields, code));
+  return writer.toBuffer();
 }
 
 interface Inner {

@@ -4,7 +4,7 @@ import { type Properties, readProperties, writeProperties } from "../amqp/proper
 import { FloatValue, shortened, type Table, type Value } from "../amqp/table.ts";
 import type { Content } from "../core/model.ts";
 import { isShort } from "./addresses.ts";
-import { isBody, type Section, sectionCode, sectionsOf, withSections } from "./sections.ts";
+import { isBody, type Section, sectionCode, sectionsOf, withField, withSections } from "./sections.ts";
 
 /** This header contains the kind of body that a message had in AMQP 1.0. It is missing if the body was plain bytes. */
 const bodyHeader = "x-amqp-1.0-body";
@@ -105,11 +105,21 @@ function pairsOf({ value: items }: Typed): readonly (readonly [name: string, ite
   return all.flatMap((item, at) => (at % 2 === 1 ? [[String(all[at - 1]!.value), item] as const] : []));
 }
 
-/** Whether the preserved sections of a message name another user than its property, which the broker verifies. */
-export function hasForeignUserId({ headers, userId }: Properties): boolean {
-  return preserved(headers?.get(exactHeader)).some(({ code, content }) => {
-    const claimed = code === sectionCode.properties ? String(content.value?.[1]?.value ?? "") : "";
-    return claimed !== "" && claimed !== userId;
+/** Replaces another user id in the preserved sections by the property, which the broker verifies. A retry may copy only headers. */
+export function withOwnUserId(properties: Uint8Array): Uint8Array {
+  const known = readProperties(properties);
+  const sections = preserved(known.headers?.get(exactHeader));
+  const isForeign = ({ code, content }: Section): boolean =>
+    code === sectionCode.properties && !["", known.userId].includes(String(content.value?.[1]?.value ?? ""));
+  if (!sections.some(isForeign)) return properties;
+  const exact = sections.map((section) =>
+    isForeign(section)
+      ? withField(section, 1, known.userId === undefined ? null : Buffer.from(known.userId))
+      : section.bytes,
+  );
+  return writeProperties({
+    ...known,
+    headers: new Map(known.headers).set(exactHeader, Buffer.concat(exact)),
   });
 }
 

@@ -125,8 +125,6 @@ test("a message's user id must be its publisher's", async (t) => {
     got.map(({ message }) => `${message.user_id}`),
     ["guest", "guest"],
   );
-  const { headers } = readProperties(stored(rhea.message.encode({ user_id: Buffer.from("ada") })).properties);
-  t.is(await put({ headers }), "channel.close 406");
 });
 
 test("names that would be misread are refused", async (t) => {
@@ -222,5 +220,22 @@ test("an address /queue/NAME is the queue NAME, unless a queue has the whole add
   t.deepEqual(
     got.map(({ message }) => message.body),
     ["q", "new", "old"],
+  );
+});
+
+test("a message that is republished with only its headers arrives without its first user id", async (t) => {
+  const { put, receive, got } = await start();
+  const { headers } = readProperties(
+    stored(rhea.message.encode({ user_id: Buffer.from("ada"), message_id: 7, to: "t" })).properties,
+  );
+  await put({ headers });
+  await put({ headers, userId: "guest" });
+  await receive();
+  t.deepEqual(
+    got.map(({ message }) => [message.user_id?.toString(), message.message_id, message.to]),
+    [
+      [undefined, 7, "t"],
+      ["guest", 7, "t"],
+    ],
   );
 });
