@@ -101,11 +101,15 @@ export class Harness {
   apply(operations: readonly Operation[], node = "a", life = 1): readonly string[] {
     const number = (this.#numbers.get(`${node}${life}`) ?? 0) + 1;
     this.#numbers.set(`${node}${life}`, number);
-    const { machine, time } = this;
+    const { machine, time, term } = this;
     const wall = 1_000_000 + time + this.downtime;
     const entry = machine.commands.encode({ node, life, number, wall, operations });
     const from = this.output.lines.length;
-    machine.apply(machine.commands.decode(entry), { index: ++this.#index, time, term: this.term });
+    machine.apply(machine.commands.decode(entry), {
+      index: ++this.#index,
+      time,
+      ...(term !== undefined && { term }),
+    });
     return this.output.lines.slice(from);
   }
 
