@@ -17,6 +17,7 @@ import { LogSampler } from "./monitoring/log-sampler.ts";
 import { metricsText } from "./monitoring/metrics.ts";
 import { PeerProbes } from "./monitoring/peer-probes.ts";
 import { type EtcdOptions, optionTable } from "./options.ts";
+import { skipLostRevisions } from "./run/first-start.ts";
 import { Backend } from "./service/backend.ts";
 import { compactRegularly } from "./service/kv/auto-compaction.ts";
 import { addKeys } from "./service/kv/kv.ts";
@@ -99,6 +100,7 @@ export async function openServer(
     for (const at of more.filter(({ isForMetrics }) => isForMetrics))
       forMetrics.push(await listen(null, monitoringHandler(sources, ["/metrics", "/"]), at, certificates));
     await prepare(backend);
+    await skipLostRevisions(backend);
     calls.admission = new Admission(backend);
     tasks.push(calls.admission);
     for (const at of [settings, ...more.filter(({ isForMetrics }) => !isForMetrics)])

@@ -1,8 +1,10 @@
 import { resolve } from "node:path";
 import { dataFolderOf } from "@coterie/host";
+import { plainValue } from "@coterie/node-kit";
 import { recoverQuorum } from "@coterie/raft";
-import { runServer, type ServerProcess } from "@coterie/server-shell/internal";
+import { inStoppedNode, runServer, type ServerProcess } from "@coterie/server-shell/internal";
 import { version } from "../version.ts";
+import { lostWrites } from "./first-start.ts";
 import { configurationOf } from "./flags.ts";
 import { layout, startMember } from "./member.ts";
 import { checkRootPassword } from "./setting-notices.ts";
@@ -23,8 +25,16 @@ async function main(args: readonly string[], { warn, start }: ServerProcess): Pr
   if (consoleUrl) console.log(`The console is at ${consoleUrl}`);
 }
 
+const recover: typeof recoverQuorum = async (disk, options) => {
+  if (options.acceptLoss) await lostWrites.set(disk);
+  return recoverQuorum(disk, options);
+};
+
 /** Runs the command line, including `--help`. On an error it prints one line and ends the process. */
-export function run(args: readonly string[]): Promise<void> {
+export async function run(args: readonly string[]): Promise<void> {
   const ports = "--listen-client-urls, --listen-peer-urls, --listen-metrics-urls or --console";
-  return runServer({ name: "coterie-etcd", ...layout, ports, recoverQuorum, main }, args);
+  await runServer({ name: "coterie-etcd", ...layout, ports, recoverQuorum: recover, main }, args);
+  // An adopted folder may lack writes too.
+  if (args[0] === "adopt" && !args.includes("--help") && !args.includes("-h"))
+    await inStoppedNode(plainValue(args.at(-1)!), (disk) => lostWrites.set(disk));
 }

@@ -2,12 +2,13 @@
 
 import { randomBytes } from "node:crypto";
 import { sleep } from "@coterie/host";
+import { Marker } from "@coterie/service-blocks/internal";
 import { root } from "../access/accounts.ts";
 import { hashPassword } from "../access/passwords.ts";
 import { EtcdError, EtcdOptionError } from "../errors.ts";
 import { statusOf } from "../grpc/status.ts";
 import type { Backend } from "../service/backend.ts";
-import { loadPiece, piecesOf } from "../service/maintenance/importing.ts";
+import { defaultBump, loadPiece, piecesOf } from "../service/maintenance/importing.ts";
 import { BoltReader } from "../snapshot/bolt-reader.ts";
 import { readEtcdFile } from "../snapshot/read-etcd-file.ts";
 
@@ -24,6 +25,20 @@ async function patiently<Result>({ host }: Backend, act: () => Promise<Result>):
       if (!(error instanceof EtcdError && error.code === statusOf("Unavailable"))) throw error;
     }
   }
+}
+
+/** Exists from `recover` or `adopt` until the member has skipped the revisions that lost writes may have had. */
+export const lostWrites: Marker = new Marker("etcd", "lost-writes");
+
+/** After a loss of writes, raises the revision and compacts the history. A client that resumes a watch then reads its keys again. */
+export async function skipLostRevisions(backend: Backend): Promise<void> {
+  const { api, host } = backend;
+  if (!(await lostWrites.isSet(host.disk))) return;
+  await patiently(backend, async () => {
+    await backend.catchUp();
+    await backend.proposeAsServer({ type: "load", revision: api.revision + defaultBump, entries: [] });
+  });
+  await lostWrites.clear(host.disk);
 }
 
 export interface Restore {

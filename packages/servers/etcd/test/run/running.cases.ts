@@ -145,8 +145,30 @@ test.serial("copied directories wait for the command adopt, which their warning 
   for (const at of urls.keys())
     await promisify(execFile)(process.execPath, [...command, join(folder, "copy", `m${at}`)]);
   const adopted = await startAll("copy");
-  t.is((await until(() => adopted[2].all())).count, 1);
+  const { count, header } = await until(() => adopted[2].all());
+  t.like({ count, hasSkipped: header.revision > 1e9 }, { count: 1, hasSkipped: true });
 });
+
+test.serial(
+  "after recover, revisions continue beyond the lost ones, which count as compacted [slow]",
+  async (t) => {
+    const { folder, start } = await servers(t);
+    const first = await start("a");
+    const lost = (await first.put("key", "value")).header.revision + 1;
+    await first.stop();
+    const main = join(import.meta.dirname, "../../src/run/main.ts");
+    const args = ["--conditions=@coterie/source", main, "recover", join(folder, "a"), "--accept-loss"];
+    await promisify(execFile)(process.execPath, args);
+    const recovered = await start("a");
+    const { revision } = (await recovered.put("other")).header;
+    t.true(revision > 1e9);
+    await t.throwsAsync(recovered.call("KV/Range", { key: Buffer.from("key"), revision: lost }), {
+      message: /compacted/,
+    });
+    await recovered.stop();
+    t.like(await (await start("a")).all(), { count: 2, header: { revision } });
+  },
+);
 
 test.serial(
   "a promoted member regains its vote after damage, and a learner stays a learner [slow]",
