@@ -1,3 +1,4 @@
+import { OptionError } from "@coterie/host";
 import { shareClass } from "@coterie/node-kit";
 import type { Result, Target } from "./core/machine.ts";
 
@@ -196,7 +197,7 @@ export class FullError extends Error {
 }
 
 /**
- * The watch cannot resume, because the changes after its revision are no longer stored.
+ * The watch cannot resume, because the changes after its revision are no longer stored, or a restore has lost that revision.
  * - May have happened: no
  * - What to do: Read the watched files again and start a new watch from their current revisions.
  */
@@ -206,7 +207,7 @@ export class WatchBehindError extends Error {
   readonly mayCommit = false;
   constructor(path: string, from: number, forgotten: number) {
     super(
-      `Changes of ${path} after revision ${from} are no longer stored: the history starts after revision ${forgotten}. Read the files again, and watch from their revisions.`,
+      `Changes of ${path} after revision ${from} are no longer stored, or were lost in a restore: a watch can start after revision ${forgotten}. Read the files again, and watch from their revisions.`,
     );
   }
 
@@ -224,6 +225,10 @@ export function refusalOf({ path, expected, holding }: Target, result: Result): 
       return new DeniedError(refusal.right, refusal.path);
     case "lock":
       return new StaleTokenError(holding!.token);
+    case "shared":
+      return new OptionError(
+        `holding cannot protect ${path}, because the lock ${holding!.name} admits several holders, which share one token. Use an exclusive lock, or pass ifRevision instead.`,
+      );
     case "has-children":
       return new NotEmptyError(path);
     case "conflict":

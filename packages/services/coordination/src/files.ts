@@ -8,7 +8,10 @@ import type { Page } from "./core/tree.ts";
 export interface ChangeOptions extends Wait {
   /** The required revision of the file; 0: the file must not exist. Default: any revision. */
   readonly ifRevision?: number | undefined;
-  /** The lock that protects the change. Throws `StaleTokenError` if the lock is no longer held with this token. */
+  /**
+   * The exclusive lock that protects the change. Throws `StaleTokenError` if the lock is no longer held with this token, and
+   * `OptionError` if it admits several holders.
+   */
   readonly holding?: { readonly name: string; readonly token: number } | undefined;
 }
 

@@ -42,7 +42,9 @@ const lockOption =
     return value;
   };
 
-const holding: Check = optional((name, value) => fieldsOf(name, value, { name: lockName, token: whole }));
+const holding: Check = optional((name, value) =>
+  fieldsOf(name, value, { name: lockName, token: whole, isExclusive: optional(oneOf(true)) }),
+);
 
 function acl(_: string, value: Acl): Acl {
   checkAcl(value);

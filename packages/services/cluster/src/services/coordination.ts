@@ -16,7 +16,7 @@ export const coordinationService: ServiceDescription<Coordination> = {
     machines: () => new Map([["coordination", coordinationMachine(noListener) as ServiceMachine]]),
     versions: () => ({ [floorVersion]: coordinationFloor }),
     upgrade: () => ({ type: "advance", revision: 0 }),
-    jump: (to) => ({ type: "advance", revision: to }),
+    jump: (to) => ({ type: "advance", revision: to, isAfterLoss: true }),
   },
   open: ({ host, options, log, voters }) =>
     createCoordination(host, { ...options.coordination, log, voters }),

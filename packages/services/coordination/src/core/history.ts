@@ -19,18 +19,32 @@ export function forgetOld(state: State): void {
   state.forgotten = state.changes[0]!.revision - 1;
 }
 
+const gapsMax = 16;
+
+/** Remembers that a restore or a recovery skips the revisions up to `until`. */
+export function noteLoss(state: State, until: number): void {
+  if (until <= state.revision) return;
+  // No client has written since the loss, but expired sessions may have used the next revisions again.
+  const after = state.changes.findLast(({ type }) => type !== "removed")?.revision ?? state.forgotten;
+  const gaps = [...(state.gaps ?? []), [after, until] as const];
+  if (gaps.length > gapsMax) state.forgotten = Math.max(state.forgotten, gaps.shift()![1]);
+  state.gaps = gaps;
+}
+
 /** A page of changes. */
 export interface Changes {
   readonly changes: readonly Change[];
   /** The page covers all changes up to this revision. */
   readonly upTo: number;
-  /** Changes up to this revision are no longer kept. */
+  /** Changes up to this revision are no longer kept, or may have been lost. */
   readonly forgotten: number;
 }
 
 /** One page of the changes to a path and its descendants after a revision, without changes that the caller may not read. */
 export function changesAfter(state: State, path: string, after: number, caller: Caller): Changes {
-  const { changes, forgotten, revision } = state;
+  const { changes, revision, gaps = [] } = state;
+  const gap = gaps.findLast(([last, until]) => last < after && after < until);
+  const forgotten = Math.max(state.forgotten, gap?.[1] ?? 0);
   const found: Change[] = [];
   for (let i = firstAfter(changes, after); i < changes.length; i++) {
     const change = changes[i]!;

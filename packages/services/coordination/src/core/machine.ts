@@ -1,7 +1,7 @@
 import { type StateMachine, stateMachine } from "@coterie/state-machine";
 import { type Awaited, awaitCopies, cache, guardCopy, isSettled } from "./caches.ts";
 import { type ClientUpdate, updateOf } from "./client-updates.ts";
-import { type Changes, changesAfter, forgetOld } from "./history.ts";
+import { type Changes, changesAfter, forgetOld, noteLoss } from "./history.ts";
 import { limits } from "./limits.ts";
 import { type Acquired, acquire, type Granted, release } from "./locks.ts";
 import { urgencyOf } from "./overload.ts";
@@ -16,6 +16,8 @@ import { changeAcl, list, type Page, type Refusal, remove, type Written, write }
 export interface Condition {
   readonly name: string;
   readonly token: number;
+  /** The lock must be exclusive. Only old logs lack this field. */
+  readonly isExclusive?: true;
 }
 
 /** A file that a command changes, and the conditions for the change. */
@@ -77,7 +79,7 @@ type Outcome =
   | { readonly claims: Claims }
   | { readonly removed: boolean }
   | { readonly done: true }
-  | { readonly refused: "session" | "lock" };
+  | { readonly refused: "session" | "lock" | "shared" };
 
 /** A query of the state. `as` is the client that sent the query. The answer contains only data that the client may read. */
 export type Query = Question & { readonly as?: string };
@@ -113,6 +115,8 @@ export interface Revocation {
 interface Advance {
   readonly type: "advance";
   readonly revision: number;
+  /** Watches cannot continue after the skipped revisions. */
+  readonly isAfterLoss?: true;
   readonly as?: string;
 }
 
@@ -202,6 +206,7 @@ function apply(
   const { as: caller } = command;
   const { granted } = listener;
   if (command.type === "advance") {
+    if (caller === undefined && command.isAfterLoss) noteLoss(state, command.revision);
     if (caller === undefined) state.revision = Math.max(state.revision, command.revision);
     return { done: true };
   }
@@ -218,6 +223,9 @@ function apply(
     const { name, token } = command.holding;
     const lock = state.locks.get(name);
     if (lock === undefined || lock.token !== token || lock.holders.length === 0) return { refused: "lock" };
+    // The holders share their token, so it does not show whether the caller is still one of them.
+    if (command.holding.isExclusive && lock.holders.some(({ places }) => places > 1))
+      return { refused: "shared" };
   }
   switch (command.type) {
     case "open":

@@ -113,6 +113,8 @@ export interface State {
   /** The latest changes, oldest first. Changes up to the revision `forgotten` are no longer kept. */
   changes: KeptChange[];
   forgotten: number;
+  /** The revisions between each pair were skipped by a restore or a recovery. The lost changes had such revisions. */
+  gaps?: (readonly [after: number, until: number])[];
 }
 
 export function emptyState(): State {

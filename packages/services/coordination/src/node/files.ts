@@ -3,7 +3,7 @@ import type { ReadOptions } from "@coterie/log-engine";
 import { rethrowAfter } from "@coterie/service-blocks/internal";
 import type { Changes } from "../core/history.ts";
 import { limits } from "../core/limits.ts";
-import type { Command, File, Result } from "../core/machine.ts";
+import type { Command, Condition, File, Result } from "../core/machine.ts";
 import type { Change, Content } from "../core/state.ts";
 import type { Page } from "../core/tree.ts";
 import { refusalOf, WatchBehindError } from "../errors.ts";
@@ -38,6 +38,9 @@ export interface FileParts {
   readonly caches: Caches;
 }
 
+const conditionOf = (lock: ChangeOptions["holding"]): Condition | undefined =>
+  lock && { name: lock.name, token: lock.token, isExclusive: true };
+
 export class FileTree implements Files {
   readonly #parts: FileParts;
 
@@ -70,7 +73,7 @@ export class FileTree implements Files {
     checkContent(content);
     const { ephemeral = false, ifRevision: expected, holding: lock, ...wait } = options;
     checkRevision("ifRevision", expected);
-    const holding = lock && { name: lock.name, token: lock.token };
+    const holding = conditionOf(lock);
     const result = await this.change([path], ephemeral, wait, (session) => ({
       type: "write",
       path,
@@ -94,7 +97,7 @@ export class FileTree implements Files {
     checkChanges(changes);
     for (const change of changes) checkOptionNames("A change of files.transaction", change);
     const { holding: lock, ...wait } = options;
-    const holding = lock && { name: lock.name, token: lock.token };
+    const holding = conditionOf(lock);
     const ordered = changes.map(({ path, content, ifRevision: expected, ephemeral = false }) => {
       if (content === undefined) return { type: "check", path, expected } as const;
       if (content === null) return { type: "remove", path, expected } as const;
@@ -172,7 +175,7 @@ export class FileTree implements Files {
     checkPath(path);
     const { ifRevision: expected, holding: lock, ...wait } = options;
     checkRevision("ifRevision", expected);
-    const holding = lock && { name: lock.name, token: lock.token };
+    const holding = conditionOf(lock);
     const command = { type: "remove", path, expected, holding } as const;
     const result = await this.change([path], false, wait, () => command);
     if ("removed" in result) return result.removed;
@@ -196,6 +199,7 @@ export class FileTree implements Files {
   }
 
   async *#changes(path: string, start: number | Promise<number>, until: Until): AsyncGenerator<Change, void> {
+    if (typeof start === "number") await this.#demandReached(path, start, until.signal);
     for (let after = await start; ;) {
       const query = { type: "changes", path, after } as const;
       const found = (await this.#parts.longPoll.poll(query, until)) as Changes;
@@ -203,6 +207,26 @@ export class FileTree implements Files {
       yield* found.changes;
       after = found.upTo;
     }
+  }
+
+  /** A revision that the group has not reached is from before a loss of data. A watch from there would skip changes. */
+  async #demandReached(path: string, from: number, signal: AbortSignal | undefined): Promise<void> {
+    const revision = async (consistency: "stale" | "linearizable"): Promise<number> => {
+      for (;;) {
+        try {
+          return (await this.#parts.log.read(
+            { type: "revision" },
+            this.#withDeadline({ consistency, signal }),
+          )) as number;
+        } catch (error) {
+          // A watch waits for a leader without a time limit.
+          if (!(error instanceof TimeoutError) || signal?.aborted) throw error;
+        }
+      }
+    };
+    if (from <= (await revision("stale"))) return;
+    const current = await revision("linearizable");
+    if (from > current) throw new WatchBehindError(path, from, current);
   }
 
   cache(folder: string): Cache {

@@ -6,6 +6,7 @@ import { faultAtEveryStep, World } from "@coterie/simulation";
 import { settles, sleep, started } from "@coterie/simulation/test/waiting";
 import { allTrials, depth, isShort } from "@coterie/test-support";
 import test from "ava";
+import { createGuard } from "../../src/guard.ts";
 import { createCoordination } from "../../src/index.ts";
 
 async function open({ nodes = 3, isRaft = false, program = () => {} } = {}) {
@@ -44,6 +45,19 @@ const usual = {
 
 // --- Locks -----------------------------------------------------------------------------------------------------------------
 
+/** A semaphore's holders cannot pass `holding`, so they compare tokens themselves. */
+async function writeUnlessStale(files, token) {
+  for (;;) {
+    const { content = 0, revision = 0 } = (await files.read("/stock")) ?? {};
+    createGuard(Number(content)).admit(token);
+    try {
+      return await files.write("/stock", String(token), { ifRevision: revision });
+    } catch (error) {
+      if (error.name !== "ConflictError") throw error;
+    }
+  }
+}
+
 /** Records the holders of a lock that has room for `holders`. */
 class Resource {
   grants = [];
@@ -70,7 +84,9 @@ class Resource {
     try {
       await sleep(host, ms);
       // This holder ignores its signal, so only the token protects the file.
-      const { revision } = await coordination.files.write("/stock", String(token), { holding });
+      const { revision } = await (this.holders === 1
+        ? coordination.files.write("/stock", String(token), { holding })
+        : writeUnlessStale(coordination.files, token));
       this.writes.push({ token, revision });
     } finally {
       this.#active.delete(own);

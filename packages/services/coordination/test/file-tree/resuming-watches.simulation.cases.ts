@@ -69,3 +69,15 @@ contract(
     t.deepEqual(situations.missed, []);
   },
 );
+
+contract("a watch does not resume from a revision that a restore has lost", async (t, Group) => {
+  const group = await Group.open("restored");
+  const { revision } = await group.ask("n1", ({ files }) => files.write("/a", "kept"));
+  const resume = (from) => group.ask("n2", (node) => read(node, from, 1));
+  await t.throwsAsync(resume(revision + 1), { name: "WatchBehindError" });
+  const jump = { type: "advance", revision: 1_000, isAfterLoss: true };
+  await group.ask(group.leader, ({ log }) => log.propose(jump));
+  await group.ask("n1", ({ files }) => files.write("/a", "new"));
+  await t.throwsAsync(resume(revision + 1), { name: "WatchBehindError" });
+  t.like(await resume(revision), [{ revision: 1_001 }]);
+});

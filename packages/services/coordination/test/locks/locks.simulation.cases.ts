@@ -249,3 +249,21 @@ test("with all defaults, a caller gets the lock of a leader that has just crashe
   group.world.crash(holder);
   t.is(await group.ask("n4", (node) => node.withLock("x", () => "held")), "held");
 });
+
+contract("holding protects files only with an exclusive lock", async (t, Group) => {
+  const group = await Group.open("several places");
+  await group.ask("n1", async (node) => {
+    const { files } = node;
+    const refusal = { name: "OptionError", message: /several holders.*exclusive lock, or pass ifRevision/ };
+    const work = async ({ name, token }: Holding) => {
+      const holding = { name, token };
+      await t.throwsAsync(files.write("/a", "", { holding }), refusal);
+      await t.throwsAsync(files.remove("/a", { holding }), refusal);
+      await t.throwsAsync(files.transaction([{ path: "/a", content: "" }], { holding }), refusal);
+      await files.write("/a", "first", { ifRevision: 0 });
+    };
+    await node.withLock("x", work, { holders: 2 });
+    await node.withLock("x", (holding) => files.write("/a", "second", { holding }));
+    t.is((await files.read("/a"))?.content, "second");
+  });
+});
