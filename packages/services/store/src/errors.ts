@@ -16,7 +16,8 @@ export class StoreOptionError extends kit.OptionError {
 }
 
 /**
- * A read or a watch asked for a revision that is no longer in the store's history.
+ * A read or a watch asked for a revision that is not in the store's history: it was compacted, or a restore or a recovery has lost
+ * it. A watch also throws this error for a revision that the store has not reached.
  * - May have happened: no
  * - What to do: Read the keys with `range`, then start a watch at the revision after that of the page.
  */
@@ -24,11 +25,11 @@ export class CompactedError extends Error {
   readonly code = "STORE_COMPACTED";
   override readonly name = "CompactedError";
   readonly mayCommit = false;
-  /** The oldest revision that can be read. Watches can start at the next revision. */
+  /** The nearest revision that can be read. Watches can start at the next revision. */
   readonly compacted: number;
   constructor(revision: number, compacted: number) {
     super(
-      `Revision ${revision} has been compacted; the oldest that can be read is ${compacted}. Read the keys again with range, and watch from the revision after that of the page.`,
+      `${revision > compacted ? `Revision ${revision} does not exist, perhaps because of a restore: the store is at ${compacted}` : `Revision ${revision} has been compacted, or lost in a restore; the next that can be read is ${compacted}`}. Read the keys again with range, and watch from the revision after that of the page.`,
     );
     this.compacted = compacted;
   }
@@ -75,7 +76,8 @@ export class LeaseLostError extends Error {
 }
 
 /**
- * A typed view has read a value that is not JSON, or that does not match the view's schema. `key` is the whole key.
+ * A typed view has read a value that is not JSON, or that does not match the view's schema. Or `update` has changed an array
+ * whose stored elements have fields that the schema lacks. `key` is the whole key.
  * - May have happened: no
  * - What to do: Overwrite or delete the key, or change the schema so that it also accepts earlier values.
  */
@@ -85,12 +87,14 @@ export class StoreValueError extends Error {
   readonly mayCommit = false;
   readonly key: string;
   readonly revision: number;
-  constructor(key: string, revision: number, cause: Error) {
-    const reason = cause.name === "SyntaxError" ? "It is not JSON" : cause.message;
-    super(
-      `The value of ${key} cannot be read. ${reason}. Overwrite or delete the key, or change the schema.`,
-      { cause },
-    );
+  /** `problem` is the message, or the error with which the value could not be read. */
+  constructor(key: string, revision: number, problem: Error | string) {
+    if (typeof problem === "string") super(problem);
+    else
+      super(
+        `The value of ${key} cannot be read. ${problem.name === "SyntaxError" ? "It is not JSON" : problem.message}. Overwrite or delete the key, or change the schema.`,
+        { cause: problem },
+      );
     this.key = key;
     this.revision = revision;
   }

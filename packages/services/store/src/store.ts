@@ -75,7 +75,7 @@ export interface Store extends AsyncDisposable {
   put(key: Data, value: Data, options?: PutOptions & Wait): Promise<number>;
   /**
    * Deletes keys. Resolves with the number of deleted keys. A range that is too large for one transaction is deleted in several.
-   * Use `txn` to delete all keys or none.
+   * Use `txn` to delete all keys or none. Both refuse a range that includes other keys along with those under `$objects/`.
    */
   delete(keys: Keys, options?: Wait): Promise<number>;
   /** Reads one page of a range. Throws `CompactedError`, `FutureRevisionError`. */
@@ -89,7 +89,8 @@ export interface Store extends AsyncDisposable {
   ): Promise<TxnResult<Do, Else>>;
   /**
    * Yields every change of these keys once and in order, even across leader changes. Throws `CompactedError` if the reader is
-   * so slow that the next changes have been compacted, and `StoppedError` when the store is disposed of.
+   * so slow that the next changes have been compacted, or if `from` follows a revision that the store has lost or never had.
+   * Throws `StoppedError` when the store is disposed of.
    */
   watch(keys: Keys, options?: WatchOptions): Watch;
   /** Creates a lease. When it ends, its keys are deleted. Throws `StoreLimitError`. */

@@ -1,4 +1,3 @@
-import { withHost } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
 import test from "ava";
@@ -121,13 +120,12 @@ bothWays(
 );
 
 for (const groups of [1, 2])
-  test(`a watch of ${groups} groups warns of a revision that the store lacks, but not of one that only its member lacks`, async (t) => {
-    const warnings: string[] = [];
+  test(`a watch of ${groups} groups refuses a revision that the store lacks, but not one that only its member lacks`, async (t) => {
     const world = new World<Store>({
       seed: 4,
       nodes: 3,
       start: (host, voters) =>
-        createStore(withHost(host, { warn: (text) => warnings.push(text) }), {
+        createStore(host, {
           log: createRaft,
           voters,
           groups,
@@ -136,9 +134,10 @@ for (const groups of [1, 2])
     await world.until(() => world.node("n1")?.status().leader != null, 10_000);
     const store = callsOf(world);
     const first = await store.put("a", "1");
-    world.on("n1", (on) => void on.watch({}, { from: first + 1_000 }).next());
-    await world.runFor(1_000);
-    t.regex(warnings.splice(0).join(), /^A watch skips all changes.*restored/);
+    await t.throwsAsync(
+      run(world, (on) => on.watch({}, { from: first + 1_000 }).next()),
+      { code: "STORE_COMPACTED", message: /does not exist.*restore.*Read the keys again/ },
+    );
 
     const heal = world.partition(["n1", "n2"], ["n3"]);
     await world.runFor(5_000);
@@ -162,7 +161,6 @@ for (const groups of [1, 2])
     heal();
     await world.until(() => seen !== undefined, 60_000);
     t.like(seen, { value: { entry: { value: "3" } } });
-    t.false(warnings.some((text) => text.startsWith("A watch")));
   });
 
 bothWays("a large history is compacted in steps", async (t, stores) => {
@@ -230,7 +228,7 @@ bothWays("refuses invalid arguments before they reach the log", async (t, stores
           { put: "x", value: "2" },
         ],
       }),
-    () => store.txn({ do: [{ put: "x", value: "1" }, { delete: { prefix: "" } }] }),
+    () => store.txn({ do: [{ put: "x", value: "1" }, { delete: { prefix: "x" } }] }),
     () => store.txn({ do: [{ set: "x" } as never] }),
   ];
   for (const call of wrong)

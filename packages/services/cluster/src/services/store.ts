@@ -35,7 +35,7 @@ export const storeService: ServiceDescription<Store> = {
     // Odd versions mean shards.
     versions: (hasShards) => ({ [floorVersion]: storeFloor + Number(hasShards) }),
     upgrade: (version) => ({ type: "tick", version }),
-    jump: (to) => ({ type: "advance", revision: jumpFactor * to }),
+    jump: (to) => ({ type: "advance", revision: jumpFactor * to, isAfterLoss: true }),
   },
   async open({ boundedHost, options, log, voters, shards, quotas }) {
     const {

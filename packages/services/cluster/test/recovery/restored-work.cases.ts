@@ -94,8 +94,7 @@ test("work in a backup keeps its keys, new work gets others, and readers learn t
       ];
     },
   });
-  const warnings: string[] = [];
-  const logger = { info() {}, warn: (_, text) => warnings.push(text), error() {} };
+  const logger = { info() {}, warn() {}, error() {} };
   const first = await start("first");
   const ids = [await (await first.tasks()).add("charge", 1)];
   // A stored job may have this form.
@@ -124,6 +123,7 @@ test("work in a backup keeps its keys, new work gets others, and readers learn t
   };
   const before = await finish(first);
   const { revision } = await first.store();
+  const { revision: written } = await (await first.coordination()).files.write("/lost", "");
   await first.close();
   await using second = await start("second", { ...backup, logger });
   const after = await finish(second, before.ends);
@@ -132,8 +132,9 @@ test("work in a backup keeps its keys, new work gets others, and readers learn t
   t.deepEqual(after.types, ["restart", "chunk", "gap", "chunk"]);
   const store = await second.store();
   await store.put("key", "value");
-  for await (const _ of store.watch("key", { from: revision + 1 })) break;
-  t.regex(warnings.join(), /from before a restore/);
+  await t.throwsAsync(store.watch("key", { from: revision + 1 }).next(), { code: "STORE_COMPACTED" });
+  const { files } = await second.coordination();
+  await t.throwsAsync(Array.fromAsync(files.watch("/", { from: written })), { name: "WatchBehindError" });
 });
 
 test("everything that a client waits for ends when it reaches the restored cluster [slow]", async (t) => {

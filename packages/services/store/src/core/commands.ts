@@ -74,7 +74,14 @@ type OwnCommand =
       /** The result has no answers. A command with this field must have `version: 6`. */
       readonly omitsAnswers?: true;
     } & Transaction)
-  | { readonly type: "grant"; readonly ttlMs: number; readonly lease?: number; readonly exactLease?: bigint }
+  | {
+      readonly type: "grant";
+      readonly ttlMs: number;
+      readonly lease?: number;
+      readonly exactLease?: bigint;
+      /** For a copy of another shard's lease, which may exist already: it lasts at least this long from now on. */
+      readonly leftMs?: number;
+    }
   | ({ readonly type: "renew" | "revoke" } & Leased)
   /** Advances log time. Like every command, a tick also ends expired leases. */
   | { readonly type: "tick" }
@@ -117,7 +124,12 @@ export function isOfVersion2(
 /** Commands between the shards of a store. */
 export type GroupsCommand =
   /** Advances the shard to a revision that another shard has reached. */
-  | { readonly type: "advance"; readonly revision: number }
+  | {
+      readonly type: "advance";
+      readonly revision: number;
+      /** After a restore or a recovery: the skipped revisions can be neither read nor watched. */
+      readonly isAfterLoss?: true;
+    }
   /** Starts a migration to another shard. From then on, this shard refuses requests for the keys. */
   | { readonly type: "give"; readonly keys: KeyRange; readonly to: number; readonly pieceBytes: number }
   /** Adds the next piece of the migrating keys to the target shard, with their state at revision `until`. */
@@ -134,6 +146,8 @@ export type GroupsCommand =
 /** A read-only transaction at a revision; 0 means the latest revision. */
 export interface Query extends Transaction {
   readonly revision: number;
+  /** For a listing: its revision must be valid for the keys of all shards. */
+  readonly isOfAllShards?: true;
 }
 
 /** A query that only reads one page of a range. */
@@ -158,6 +172,8 @@ export interface Done extends Answers {
   readonly revision: number;
   /** The id of the lease that the command granted; 0: none. */
   readonly lease: number;
+  /** Of a query: the revision at which the store has continued after its latest restore or recovery. */
+  readonly restoredAt?: number;
 }
 
 export type Refusal =

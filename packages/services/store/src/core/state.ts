@@ -153,6 +153,7 @@ export class State implements ShardSummary {
       case "batch":
         return yield* this.#writeEach(command);
       case "grant":
+        if (command.leftMs !== undefined) return this.#copyLease(command, command.leftMs);
         return this.#grant(
           command.exactLease ?? command.lease ?? this.#freeLease(index),
           command.ttlMs,
@@ -181,6 +182,7 @@ export class State implements ShardSummary {
         if ("ages" in command) this.ages = command.ages as HistoryAges;
         return this.#done();
       case "advance":
+        if (command.isAfterLoss) this.keyspace.skipLost(command.revision);
         this.#advance(command.revision);
         return this.#done();
       case "give":
@@ -303,6 +305,19 @@ export class State implements ShardSummary {
     return this.#done({ lease: Number(id) });
   }
 
+  #copyLease(
+    { lease = 0, exactLease, ttlMs }: Extract<Command, { readonly type: "grant" }>,
+    leftMs: number,
+  ): Result {
+    const id = exactLease ?? lease;
+    const known = this.leases.get(id);
+    // The shard that has granted the lease has checked the limit.
+    if (!known) this.leases.add(id, ttlMs, this.time + leftMs);
+    else if (known.ttlMs !== ttlMs) return { refused: "exists", lease };
+    else if (known.deadline < this.time + leftMs) this.leases.renew(known, this.time + leftMs - ttlMs);
+    return this.#done({ lease });
+  }
+
   /** The lease; undefined if it has expired, even if its keys have not been deleted yet. */
   #lease(id: LeaseId): Lease | undefined {
     const lease = this.leases.get(id);
@@ -369,13 +384,17 @@ export class State implements ShardSummary {
   /** The query must contain only read operations. */
   read({ revision, ...transaction }: Query): Result {
     const as = revision === 0 ? this.keyspace.revision : revision;
+    const compacted = revision === 0 ? undefined : this.keyspace.readableAfter(revision);
+    if (compacted !== undefined) return { refused: "compacted", revision, compacted };
     const refusal = this.#unreadable(as);
     if (refusal) return refusal;
     if (!this.#has(transaction, revision === 0 ? undefined : revision)) return { refused: "elsewhere" };
     const plan = finish(planOf(this.keyspace, transaction, as));
-    return (
-      this.#unreadableIn(operationsOf(plan)) ?? this.#done(finish(execute(this.keyspace, plan, () => {}, as)))
-    );
+    const result =
+      this.#unreadableIn(operationsOf(plan)) ??
+      this.#done(finish(execute(this.keyspace, plan, () => {}, as)));
+    const { restoredAt } = this.keyspace;
+    return restoredAt === 0 || result.refused ? result : { ...result, restoredAt };
   }
 
   // --- Sharding -----------------------------------------------------------------------------------------------------

@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { type Closable, type Host, type NodeId, sleep } from "@coterie/host";
 import { closable, refuseAsync, requireHost } from "@coterie/node-kit";
+import { createRpc } from "@coterie/node-kit/rpc";
 import * as kit from "@coterie/service-blocks/internal";
 import type { Command, Query, Result } from "../core/commands.ts";
 import { groupsMax } from "../core/keyspace/keyspace.ts";
@@ -223,7 +224,8 @@ export async function openStore(
     await closeAll(shards);
     throw error;
   }
-  const settings = { timeoutMs, commandBytesMax, plan, colocatesLeaders };
+  const calls = createRpc(host, { channel: `${group}/groups`, answersMax: 64 });
+  const settings = { timeoutMs, commandBytesMax, plan, colocatesLeaders, calls };
   return new StoreNode(host, new Shards(host, shards, feed, settings), feed);
 }
 

@@ -87,7 +87,7 @@ const commands = {
   revoke: signedLease,
   compact: { revision: whole },
 };
-const queryFields = { revision: whole, ...transactionFields(reads) };
+const queryFields = { revision: whole, isOfAllShards: optional(oneOf(true)), ...transactionFields(reads) };
 const cursorFields = {
   keys,
   after: whole,

@@ -63,7 +63,8 @@ export interface StoreView<In, Out = In> {
   /**
    * Replaces the value atomically with the result of `change`, and resolves with the new value. If another process writes the key
    * first, `change` runs again, so it must have no side effects. The key keeps its lease. `timeoutMs` applies to each read and
-   * write. Throws `BusyError` after 100 conflicts in a row.
+   * write. Stored fields that the schema lacks are kept. Throws `StoreValueError` if they are in an array that `change` has changed,
+   * and `BusyError` after 100 conflicts in a row.
    */
   update(key: string, change: (value: Out | undefined) => In, options?: Wait): Promise<Out>;
   /** Reads one page, in the order of the keys. */

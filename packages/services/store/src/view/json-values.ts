@@ -1,7 +1,9 @@
+import { isDeepStrictEqual } from "node:util";
 import { kindOfValue } from "@coterie/node-kit";
 import { parseInput, type StandardSchema } from "@coterie/service-blocks/internal";
 import type { Entry } from "../entry.ts";
 import { StoreOptionError, StoreValueError } from "../errors.ts";
+import { asJson, unseenIn, withUnseen } from "./unseen-data.ts";
 
 /** What JSON would silently change in this value, not counting its members. */
 function lossOf(value: unknown, isProperty: boolean, allowsToJson: boolean): string | undefined {
@@ -47,6 +49,30 @@ export class JsonValues<Out> {
   check(key: string, text: string): Out | Promise<Out> {
     const value = JSON.parse(text);
     return this.#schema ? parseInput(this.#schema, value, `The value of ${key}, as JSON,`) : value;
+  }
+
+  /**
+   * Returns a function that gives the text to store after an update of `entry`, whose value the update sees as `output`. The text
+   * keeps the stored data that the schema has hidden. That function throws `StoreValueError` if it cannot keep the data.
+   */
+  keeperOf(entry: Entry, output: Out): (text: string) => string | Promise<string> {
+    if (!this.#schema) return (text) => text;
+    // The update may change its argument.
+    const [stored, seen] = [JSON.parse(entry.value), asJson(output)];
+    const refuse = (path: readonly string[]): never => {
+      throw new StoreValueError(
+        entry.key,
+        entry.revision,
+        `The update of ${entry.key} changes an array, and would erase the stored field ${path.join(".")}, which the schema lacks. Add the field to the schema, let the schema keep unknown fields, or replace the value with put.`,
+      );
+    };
+    return async (text) => {
+      const changed = JSON.parse(text);
+      const unseen = [...unseenIn({ stored, seen, changed }, refuse)];
+      if (unseen.length === 0) return text;
+      const kept = await withUnseen(changed, unseen, (value) => this.check(entry.key, JSON.stringify(value)));
+      return isDeepStrictEqual(kept, stored) ? entry.value : JSON.stringify(kept);
+    };
   }
 
   /** Throws `StoreValueError`. */

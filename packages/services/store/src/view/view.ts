@@ -92,14 +92,17 @@ async function update<Out>(
 ): Promise<Out> {
   let entry = await store.get(key, wait);
   for (let conflicts = 0; conflicts < conflictsMax; conflicts++) {
-    const changed = change(entry ? await values.read(entry) : undefined);
+    const current = entry ? await values.read(entry) : undefined;
+    const keep = entry && values.keeperOf(entry, current as Out);
+    const changed = change(current);
     if (changed instanceof Promise) changed.catch(() => {});
     if (changed === undefined || changed instanceof Promise)
       throw new StoreOptionError(
         `The function that updates ${key} must return the new value, and must not be async.`,
       );
-    const value = values.textOf(key, changed);
-    const output = await values.check(key, value);
+    const json = values.textOf(key, changed);
+    const output = await values.check(key, json);
+    const value = keep ? await keep(json) : json;
     if (value === entry?.value) return output;
     const lease = entry?.lease ? { id: entry.lease } : undefined;
     const result = await store.txn(

@@ -256,6 +256,7 @@ test("only a shard's leader balances it, continues after failures, and stops whe
     { id: "a", clock: own },
     [shard, { summary: { bytes: 0, owned: { now: [] } } }],
     1_000,
+    { prepare: async () => true },
   );
   await own.pass(1_000);
   equal(own.alarms.size, 0, "the balancer is not waiting for its proposal");

@@ -105,7 +105,7 @@ test("remote: a history asks once at a time, and again after a failure or a chan
 test("remote: a query that stops within a long history says how far it has looked", (t) => {
   const changesAfter = (after) =>
     after < 10_005 ? { revision: after + 1, changes: [{ key: after >= 10_000 ? "a" : "b" }] } : undefined;
-  const keyspace = { compacted: 1, revision: 10_009, changesAfter };
+  const keyspace = { readableAfter() {}, revision: 10_009, changesAfter };
   const read = (after, limit) => {
     const { done, upTo } = historyOf(keyspace, { from: "a", to: "b" }, after, limit);
     return [done.map(({ revision }) => revision), upTo];

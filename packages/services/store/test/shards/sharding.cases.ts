@@ -231,17 +231,17 @@ test("a transaction moves its keys to the first shard that can get them, or fail
       const { store, until } = await split({ limits });
       for (const keys of [low, high]) await until(putAll(store, [...keys], value));
       const ending = await until(
-        store.txn({ do: [{ delete: {} }] }).then(
+        store.txn({ do: [{ delete: { from: "a" } }] }).then(
           ({ results }) => results[0],
           ({ name }) => name,
         ),
       );
       t.is(ending, owner === undefined ? "StoreLimitError" : 5);
       t.is(
-        store.base.all.findIndex(({ owned }) => owned.has(allKeys)),
+        store.base.all.findIndex(({ owned }) => owned.has({ ...allKeys, from: "a" })),
         owner ?? -1,
       );
-      t.is(await until(store.delete({})), owner === undefined ? 6 : 0, "delete() works in parts");
+      t.is(await until(store.delete({ from: "a" })), owner === undefined ? 6 : 0, "delete() works in parts");
     }
   for (const [options, value, message, gives] of [
     [{ commandBytesMax: 1_000 }, "x".repeat(600), /too many to migrate.*512 KiB/, 0],
@@ -471,4 +471,28 @@ test("a watch sleeps through changes of other keys and their compaction, and fol
   await until(store.base.migrate(0, oneKey("a"), 1));
   await until(store.put("a", "moved"));
   t.is((await until(change)).value.entry.value, "moved");
+});
+
+test("a page's revision is one moment for the keys of all shards", async (t) => {
+  for (const keys of [{ prefix: "a" }, "a", { from: "a", to: "a" }]) {
+    const { store, until, logs } = await split();
+    for (const key of ["x", "y"]) await until(store.put(key, "before"));
+    const behind = await until(store.range(keys));
+    const at = ({ revision }) => until(store.range({ from: "x" }, { revision }));
+    t.is((await at(behind)).entries.length, 2);
+
+    for (const value of "123") await until(store.put("a", value));
+    const ahead = await until(store.range(keys));
+    // Another node, which has not seen the page's revision, writes to the other shard.
+    const put = { type: "put", key: "z", value: "after", lease: 0 };
+    await until(store.base.all[1].propose({ type: "transaction", if: [], do: [put], else: [] }));
+    t.is((await at(ahead)).entries.length, 2);
+    t.is((await until(store.watch({ from: "x" }, { from: ahead.revision + 1 }).next())).value.key, "z");
+
+    const entries = logs[0].entries.length;
+    await until(store.range({ prefix: "$objects/due/" }));
+    await until(store.range(keys, { consistency: "stale" }));
+    await until(store.get("a"));
+    t.is(logs[0].entries.length, entries, "other reads advance no shard");
+  }
 });

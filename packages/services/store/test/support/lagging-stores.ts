@@ -32,6 +32,7 @@ export function laggingStores({
     clock,
     failed: new AbortController().signal,
   }));
+  const calls = { serve() {}, call: async () => shards, [Symbol.dispose]() {} };
   const stores = hosts.map((host) => {
     const feed = new ChangeFeed(clock);
     const all = logs.map((log, i) => {
@@ -41,7 +42,7 @@ export function laggingStores({
       return { replica, opened: { machine, log: raised(log.open(host, machine)) } };
     });
     const base = shards
-      ? new Shards(host, all, feed, { timeoutMs: 10_000, commandBytesMax })
+      ? new Shards(host, all, feed, { timeoutMs: 10_000, commandBytesMax, calls })
       : new Group(host, all[0].opened, () => feed.onChange());
     return new StoreNode(host, base, feed);
   });

@@ -160,3 +160,72 @@ test("without a majority, waiting updates time out together", async (t) => {
   });
   t.true(ends.at(-1) - ends[0] < 2_000, String(ends));
 });
+
+test("an update keeps the stored data that its schema hides", async (t) => {
+  const name = z.object({ name: z.string() });
+  const tags = name.extend({ tags: z.array(z.object({ id: z.number() })) });
+  const rename = (user) => ({ ...user, name: "B" });
+  const tagged = { name: "A", tags: [{ id: 1, by: "x" }, { id: 2 }] };
+  const trials = [
+    [name, { name: "A", phone: "1" }, () => ({ name: "B" }), { name: "B", phone: "1" }],
+    [
+      name,
+      { name: "A", phone: null },
+      (user) => Object.assign(user, { name: "B" }),
+      { name: "B", phone: null },
+    ],
+    [
+      z.record(z.string(), name),
+      { a: { name: "A", n: 1 }, b: { name: "A", n: 2 } },
+      ({ a }) => ({ a: rename(a) }),
+      { a: { name: "B", n: 1 } },
+    ],
+    [
+      name.extend({ plan: z.enum(["free"]).catch("free") }),
+      { name: "A", plan: "pro" },
+      rename,
+      { name: "B", plan: "pro" },
+    ],
+    [
+      name.extend({ age: z.number().optional() }),
+      { name: "A", age: 1, n: 1 },
+      () => ({ name: "A" }),
+      { name: "A", n: 1 },
+    ],
+    [tags, tagged, rename, rename(tagged)],
+    [
+      tags,
+      tagged,
+      (user) => ({ ...user, tags: [...user.tags, { id: 3 }] }),
+      { name: "A", tags: [...tagged.tags, { id: 3 }] },
+    ],
+    // A field that the schema converts must not come back.
+    [
+      z.preprocess((user) => ({ name: user.title ?? user.name }), name),
+      { title: "A", n: 1 },
+      rename,
+      { name: "B", n: 1 },
+    ],
+  ];
+  await run(await members(4), async (store) => {
+    const stored = async () => JSON.parse((await store.get("a")).value);
+    for (const [schema, before, change, after] of trials) {
+      const view = storeView(store, "", { schema });
+      const revision = await store.put("a", JSON.stringify(before));
+      if (before.name) await view.update("a", (value) => value);
+      t.is((await store.get("a")).revision, revision, "an equal value cancels the update");
+      t.deepEqual(await view.update("a", change), await view.get("a"));
+      t.deepEqual(await stored(), after);
+    }
+    await store.put("a", JSON.stringify(tagged));
+    const reverse = (user) => ({ ...user, tags: user.tags.toReversed() });
+    const view = storeView(store, "", { schema: tags });
+    await t.throwsAsync(view.update("a", reverse), { code: "STORE_VALUE", message: /tags\.0\.by.*put/ });
+    t.deepEqual(await stored(), tagged);
+    const loose = name.extend({ tags: z.array(z.looseObject({ id: z.number() })) });
+    await storeView(store, "", { schema: loose }).update("a", reverse);
+    t.deepEqual(await stored(), reverse(tagged));
+    await view.put("a", await view.get("a"));
+    t.deepEqual((await stored()).tags, [{ id: 2 }, { id: 1 }]);
+  });
+});

@@ -60,6 +60,6 @@ test("old keys: the search outruns compaction, and hides no restore", async (t) 
     return { revision, entries: revision < 800 ? [{ revision: 5 }] : [] };
   };
   t.true((await unchangedUntil(busy, 5)) < 800);
-  const restored = async () => ({ revision: 1e12, entries: [{ revision: 5 }] });
+  const restored = async () => ({ revision: 1e12, restoredAt: 1e12, entries: [{ revision: 5 }] });
   t.deepEqual([await unchangedUntil(restored, 5), await unchangedUntil(restored, 6)], [1e12, undefined]);
 });

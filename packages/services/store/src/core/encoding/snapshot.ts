@@ -1,5 +1,6 @@
 import { batches, snapshotRecords } from "@coterie/state-machine";
 import type { HistoryAges } from "../keyspace/history-ages.ts";
+import type { Gap } from "../keyspace/lost-revisions.ts";
 import type { KeyValue, Piece } from "../keyspace/versions.ts";
 import { type LeaseId, leaseFields, leaseOf } from "../lease-id.ts";
 import type { Lease } from "../leases.ts";
@@ -26,6 +27,7 @@ export interface Head {
   readonly quota?: number;
   readonly reserveStart?: number;
   readonly ages?: HistoryAges;
+  readonly gaps?: readonly Gap[];
   /** The changes that revision `compacted` has made. */
   readonly atCompacted?: readonly StoredKey[];
 }
@@ -174,6 +176,7 @@ export function headOf(state: State): Head {
     ...kept,
     ...latest,
     ...(state.ages && { ages: state.ages }),
+    ...(state.keyspace.gaps.length > 0 && { gaps: state.keyspace.gaps }),
   };
 }
 
@@ -262,6 +265,7 @@ export function begin(head: Head, state: State): void {
   if (kept) state.kept = kept;
   state.quota = quota;
   state.ages = head.ages;
+  state.keyspace.gaps = head.gaps ?? [];
   state.reserveStart = head.reserveStart;
   state.needsVersion2 = format >= 4;
   if (!ofMany) return;

@@ -1,6 +1,7 @@
 import { type Bytes, isOneKey, type KeyRange } from "../key-range.ts";
 import { withExactLease } from "../lease-id.ts";
 import { finish, StepCounter, type Steps, workOf, workOfSize } from "../steps.ts";
+import { type Gap, withGap } from "./lost-revisions.ts";
 import { RangeCounts } from "./range-counts.ts";
 import {
   detached,
@@ -63,6 +64,9 @@ const forgottenAtOnce = 10_000;
 /** `fewChanges` gives up after this much work. */
 const fewWorkMax = 256;
 
+/** `skipLost` looks for the last put among this many changes. */
+const lastChangesMax = 100_000;
+
 /** The maximum number of shards. Each shard uses every 64th revision, so no two shards use the same revision. */
 export const groupsMax = 64;
 
@@ -92,6 +96,8 @@ export class Keyspace {
   onWrite: ((key: Bytes) => void) | undefined;
   /** The number of keys put or deleted since this node created or restored the state. */
   written = 0;
+  /** The revisions that restores and recoveries have skipped, oldest first. */
+  gaps: readonly Gap[] = [];
   #atCompacted: readonly KeyValue[] | Forgotten["changes"] | undefined = [];
   readonly #rangeCounts: RangeCounts = new RangeCounts();
 
@@ -141,6 +147,38 @@ export class Keyspace {
   /** Skips all revisions up to the given one. */
   advance(revision: number): void {
     this.#counts.revision = Math.max(this.#counts.revision, revision);
+  }
+
+  /** After a restore or a recovery: skips all revisions up to the given one, and remembers that lost writes may have had them. */
+  skipLost(until: number): void {
+    if (until > this.restoredAt) this.gaps = withGap(this.gaps, [this.#lastPut(), until], this.compacted);
+    this.advance(until);
+  }
+
+  /**
+   * A revision that is certainly from before the loss. No client has written since, but expired leases and migrations may have
+   * used the next revisions again.
+   */
+  #lastPut(): number {
+    let looked = 0;
+    for (const { isQuiet, changes } of this.#versions.latest())
+      for (const { version, revision } of isQuiet ? [] : changes) {
+        if (version > 0) return revision;
+        if (++looked >= lastChangesMax) return this.compacted;
+      }
+    return this.compacted;
+  }
+
+  /** The revision at which the keyspace has continued after its latest restore or recovery; 0 if there was none. */
+  get restoredAt(): number {
+    return this.gaps.at(-1)?.[1] ?? 0;
+  }
+
+  /** The next revision that can be read, if this one was compacted or lost. */
+  readableAfter(revision: number): number | undefined {
+    let next = Math.max(revision, this.compacted);
+    for (const [after, until] of this.gaps) if (after < next && next < until) next = until;
+    return next > revision ? next : undefined;
   }
 
   /** Adds a revision without changes, and returns its number. */

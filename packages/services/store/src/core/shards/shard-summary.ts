@@ -46,7 +46,8 @@ const revisionsMax = 10_000;
 
 /** The changes to these keys after a revision, from at most `limit` revisions. */
 export function historyOf(keyspace: Keyspace, keys: KeyRange, after: number, limit: number): History {
-  if (after < keyspace.compacted) return { done: [], upTo: after, compacted: keyspace.compacted };
+  const compacted = keyspace.readableAfter(after);
+  if (compacted !== undefined) return { done: [], upTo: after, compacted };
   const found: RevisionChanges[] = [];
   let upTo = after;
   for (let looked = 0; looked < revisionsMax && found.length < limit; looked++) {

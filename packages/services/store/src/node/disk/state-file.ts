@@ -145,6 +145,7 @@ export class StateFile implements OpenState {
       state.reach,
       state.quota,
       state.ages,
+      state.keyspace.gaps,
       state.reserveStart,
       state.needsVersion2,
     ];

@@ -2,6 +2,7 @@ import type { Cancel, Host } from "@coterie/host";
 import { type Move, moveOffHotShard, nextMove } from "../../core/shards/balance.ts";
 import type { State } from "../../core/state.ts";
 import type { ShardReplica } from "../replicas/shard-replica.ts";
+import type { NewShards } from "./new-shards.ts";
 
 const lookEveryMs = 1_000;
 /** The period over which the load of a shard is measured. */
@@ -14,13 +15,15 @@ export class Balancer {
   readonly #host: Host;
   readonly #shards: readonly ShardReplica[];
   readonly #pieceBytes: number;
+  readonly #newShards: NewShards;
   #cancel: Cancel = () => {};
   #isClosed = false;
   #written: readonly number[] | undefined;
   #countedAt = 0;
 
   /** `pieceBytes` is the maximum size of the migrating keys in one command. */
-  constructor(host: Host, shards: readonly ShardReplica[], pieceBytes: number) {
+  constructor(host: Host, shards: readonly ShardReplica[], pieceBytes: number, newShards: NewShards) {
+    this.#newShards = newShards;
     this.#host = host;
     this.#shards = shards;
     this.#pieceBytes = pieceBytes;
@@ -43,6 +46,7 @@ export class Balancer {
         const move = this.#moveOf(state, writes);
         if (!move) return false;
         const { keys, to } = move;
+        if (!(await this.#newShards.prepare(shard, to))) return false;
         const { refused } = await shard.propose({ type: "give", keys, to, pieceBytes: this.#pieceBytes });
         return refused === undefined;
       }),

@@ -1,6 +1,7 @@
 import type { Host, Wait } from "@coterie/host";
 import { type LogStatus, type ReadOptions, TimeoutError } from "@coterie/log-engine";
 import { Deadline } from "@coterie/node-kit";
+import type { Rpc } from "@coterie/node-kit/rpc";
 import { rethrowAfter } from "@coterie/service-blocks/internal";
 import type { Batch, WriteResult } from "../../core/batch.ts";
 import {
@@ -27,6 +28,7 @@ import type { ChangeFeed } from "../watches/change-feed.ts";
 import { Balancer } from "./balancer.ts";
 import { LeaderColocation } from "./leader-colocation.ts";
 import { Migrator } from "./migrator.ts";
+import { isNew, NewShards } from "./new-shards.ts";
 import { proposeByShard } from "./shard-batches.ts";
 import { ShardMap } from "./shard-map.ts";
 import { ShardsPosition } from "./shards-position.ts";
@@ -37,6 +39,8 @@ export interface ShardsOptions {
   /** Which nodes should hold replicas. By default, members change only through calls to the log. */
   readonly plan?: PlacementPlan | undefined;
   readonly colocatesLeaders?: boolean;
+  /** For questions to the store's other nodes. It is closed with the store. */
+  readonly calls: Rpc;
 }
 
 /** A shard; `opened` is undefined if this node is not a member. */
@@ -59,6 +63,7 @@ export class Shards implements Base {
   /** The maximum size of the migrating keys in one command. */
   readonly #pieceBytes: number;
   readonly #migrators: readonly Migrator[];
+  readonly #newShards: NewShards;
   readonly #balancer: Balancer;
   readonly #placement: ReplicaPlacement;
   readonly #colocation: LeaderColocation | undefined;
@@ -81,7 +86,8 @@ export class Shards implements Base {
     this.#map = new ShardMap(this.all, feed, host.clock);
     this.#migrators = this.all.map((_, i) => new Migrator(host, this.all, i));
     for (const migrator of this.#migrators) migrator.onChange();
-    this.#balancer = new Balancer(host, this.all, this.#pieceBytes);
+    this.#newShards = new NewShards(host, this.all, options.calls, options.plan);
+    this.#balancer = new Balancer(host, this.all, this.#pieceBytes, this.#newShards);
     const names = shards.map(({ replica }) => replica.name);
     this.name = names[0]!;
     this.#placement = new ReplicaPlacement(host, this.all, names, options.plan);
@@ -131,8 +137,15 @@ export class Shards implements Base {
 
   /** Each lease exists in all shards, because its keys may be in any shard. */
   async #proposeToAll(command: Command, wait: Wait): Promise<Result> {
-    const results = await inAll(this.all.map((shard) => shard.propose(command, wait)));
-    return results.find(({ refused }) => refused !== undefined) ?? results[0]!;
+    const send = (shard: ShardReplica): Promise<Result> => shard.propose(command, wait);
+    let results = await inAll(this.all.map(send));
+    // A new shard may have got its copy of the lease in the meantime.
+    const isLost = (i: number): boolean => results[i]!.refused === "lost";
+    if (!isLost(0) && results.some((_, i) => isLost(i)))
+      results = await inAll(this.all.map(async (shard, i) => (isLost(i) ? send(shard) : results[i]!)));
+    // A shard needs the older leases only when it gets its first keys.
+    const counts = (i: number): boolean => !isLost(i) || !isNew(this.all, i);
+    return results.find(({ refused }, i) => refused !== undefined && counts(i)) ?? results[0]!;
   }
 
   /** Ensures that consecutive changes by this node get increasing revisions, even in different shards. */
@@ -149,7 +162,7 @@ export class Shards implements Base {
     let isGranted = false;
     try {
       const results = await Promise.all(
-        others.map((shard) => shard.propose({ type: "grant", ttlMs, lease }, wait)),
+        others.map((shard) => shard.propose({ type: "grant", ttlMs, lease, leftMs: ttlMs }, wait)),
       );
       const refusal = results.find(({ refused }) => refused !== undefined);
       isGranted = refusal === undefined;
@@ -319,8 +332,12 @@ export class Shards implements Base {
     return this.#retry("A read", options, async (left) => {
       const { parts, isWhole } = partsOf(this.#map.owned, keys, query.revision || undefined);
       const shards = this.#map.shardsOf(parts);
-      if (isWhole && shards.length === 1) {
+      // The caller may read or watch any keys at the page's revision. So no shard may be ahead of it, or stay behind it.
+      const aligned = (): readonly ShardReplica[] => (query.isOfAllShards ? this.#map.used : shards);
+      const asked = aligned();
+      if (isWhole && shards.length === 1 && asked.length === 1) {
         const result = await shards[0]!.read(query, { consistency, maxStalenessMs, ...left });
+        if (aligned().length > 1) return undefined;
         if (result.refused === undefined || result.refused === "compacted") return result;
         if (result.refused !== "future") return undefined;
       }
@@ -329,9 +346,10 @@ export class Shards implements Base {
         if (query.revision > current) return { refused: "future", revision: query.revision, current };
       }
       if (!isWhole) return this.#compactedAt(keys, query.revision);
-      const latest = await this.#map.latest(shards, left);
+      const latest = await this.#map.latest(asked, left);
+      if (aligned().length > asked.length) return undefined;
       const revision = query.revision || latest;
-      await Promise.all(shards.map((shard) => this.#map.bringTo(shard, revision, left)));
+      await Promise.all(asked.map((shard) => this.#map.bringTo(shard, revision, left)));
       return this.#pageOf(shards, query, { revision, wait: left });
     });
   }
@@ -399,6 +417,7 @@ export class Shards implements Base {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#map.close();
     this.#balancer.close();
+    this.#newShards.close();
     this.#placement.close();
     this.#colocation?.close();
     for (const migrator of this.#migrators) migrator.close();

@@ -26,6 +26,8 @@ export class GroupPosition implements Position {
   readonly #sleeping: SleepingWatches;
   readonly #keys: KeyRange;
   readonly #options: FollowOptions;
+  /** The revision that the caller has named, which a restore may have lost. */
+  readonly #start: number;
   #revision: number;
   #isAsleep = false;
   /** The number of changes of the next revision that have been read, including those of other keys. */
@@ -38,6 +40,7 @@ export class GroupPosition implements Position {
     this.#sleeping = sleeping;
     this.#keys = keys;
     this.#revision = after;
+    this.#start = after;
     this.#options = options;
     this.offset = options.offset ?? 0;
   }
@@ -49,6 +52,8 @@ export class GroupPosition implements Position {
   next(): Step | undefined {
     const { keyspace } = this.#sleeping;
     if (this.#revision < keyspace.compacted) throw new CompactedError(this.#revision + 1, keyspace.compacted);
+    const readable = this.#revision === this.#start ? keyspace.readableAfter(this.#start) : undefined;
+    if (readable !== undefined) throw new CompactedError(this.#revision + 1, readable);
     return ifAvailable(() => this.#nextIn(keyspace));
   }
 
