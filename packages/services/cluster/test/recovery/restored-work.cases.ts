@@ -135,6 +135,9 @@ test("work in a backup keeps its keys, new work gets others, and readers learn t
   await t.throwsAsync(store.watch("key", { from: revision + 1 }).next(), { code: "STORE_COMPACTED" });
   const { files } = await second.coordination();
   await t.throwsAsync(Array.fromAsync(files.watch("/", { from: written })), { name: "WatchBehindError" });
+  await second.close();
+  await using restarted = await start("second", { logger });
+  await t.throwsAsync((await restarted.store()).get("key", { revision }), { code: "STORE_COMPACTED" });
 });
 
 test("everything that a client waits for ends when it reaches the restored cluster [slow]", async (t) => {
