@@ -89,7 +89,8 @@ export class Cluster {
     const clock = { now: () => this.now, wall: () => this.now, wake };
     const transport = { id, open: () => silentChannel };
     const failed = new AbortController().signal;
-    const host = { id, epoch: 1, clock, random: seededRandom(id), transport, failed, reach() {} };
+    const disk = { list: async () => [] };
+    const host = { id, epoch: 1, clock, disk, random: seededRandom(id), transport, failed, reach() {} };
     const openLog = async (_, { stateMachine }) => this.#open(stateMachine, id);
     const store = await openStore(
       host,
