@@ -45,6 +45,7 @@ export { type MakeMachine, openStore, type StoreLogOptions } from "./node/open.t
 export { hasLeftShard, noteLeftShard } from "./node/replicas/left-shards.ts";
 export { recoveredShards } from "./node/shards/recovered-shards.ts";
 export { type ShardView, shardNames, shardsOf } from "./node/shards/shard-views.ts";
+export { reserveKeys } from "./reserved-keys.ts";
 
 /** The low-level API of a store with one group, for servers of other protocols. */
 export interface StoreApi extends Pick<Base, "propose" | "read" | "revision" | "status"> {

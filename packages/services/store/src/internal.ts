@@ -4,4 +4,3 @@ export { agedMarks, type HistoryAges } from "./core/keyspace/history-ages.ts";
 export { type AgedGroup, reportFullness, storingAges } from "./node/held-groups.ts";
 export { storeMachines } from "./node/open.ts";
 export { lengthenLeases, type StoreNode } from "./node/store-node.ts";
-export { reserveKeys } from "./reserved-keys.ts";

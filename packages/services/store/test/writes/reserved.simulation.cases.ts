@@ -1,6 +1,6 @@
 // Deletions that reach the keys of durable objects.
 import test from "ava";
-import { reserveKeys } from "../../src/internal.ts";
+import { reserveKeys } from "../../src/face.ts";
 import { run } from "../support/run.ts";
 import { bothWays, members } from "../support/stores.ts";
 
