@@ -39,6 +39,14 @@ export const restMs = 5_000;
 
 export const defaultPrefix = "$objects/";
 
+/** The keys that the objects with a prefix own. A text that ends with a slash stands for all keys that begin with it. */
+export function ownKeysOf(prefix: string): string[] {
+  if (prefix === defaultPrefix) return [prefix];
+  // The program may have keys of its own below its prefix.
+  const parts = "data/ due/ history limits/ nodes/ presence/ removed/ reserve runs/ swept";
+  return parts.split(" ").map((part) => prefix + part);
+}
+
 export const isPrefix = (value: unknown): boolean =>
   typeof value === "string" && value !== "" && value.length <= 100 && value.isWellFormed();
 

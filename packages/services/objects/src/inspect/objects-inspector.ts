@@ -3,7 +3,6 @@ import type { Deadline } from "@coterie/node-kit";
 import type { Store } from "@coterie/store";
 import { nodeWiring } from "../node/create-objects.ts";
 import { ObjectsNode } from "../node/objects-node.ts";
-import { defaultPrefix } from "../options.ts";
 import { actOnRun } from "./act-on-run.ts";
 import { findRuns, groupErrors } from "./find-runs.ts";
 import { healthOf, listTypes } from "./list-types.ts";
@@ -11,14 +10,6 @@ import { listObjects, readObject } from "./read-objects.ts";
 import { readRunView } from "./read-run.ts";
 import { Reading } from "./reading.ts";
 import type * as Views from "./views.ts";
-
-/** The keys that the objects with a prefix own. A text that ends with a slash stands for all keys that begin with it. */
-export function ownKeysOf(prefix: string): string[] {
-  if (prefix === defaultPrefix) return [prefix];
-  // The program may have keys of its own below its prefix.
-  const parts = "data/ due/ history limits/ nodes/ presence/ removed/ reserve runs/ swept";
-  return parts.split(" ").map((part) => prefix + part);
-}
 
 /** Answers one request of the console. It needs no definitions, and only `act` and `deleteExpired` change anything. */
 export class ObjectsInspector {

@@ -2,6 +2,7 @@ import { type Cancel, type Host, nextOpening, StoppedError, type Wait, withoutCo
 import { type Chosen, chooseOptions, endsWithin } from "@coterie/node-kit";
 import { ChangeWaiter, ClockJumps } from "@coterie/service-blocks/internal";
 import type { Store } from "@coterie/store";
+import { reserveKeys } from "@coterie/store/internal/face";
 import { checkWait, demandLimit, whole } from "../call-checks.ts";
 import { isClient, sessionOf } from "../core/addresses.ts";
 import { isResponse, type Message } from "../core/calls/messages.ts";
@@ -23,7 +24,7 @@ import type {
 } from "../definition.ts";
 import { ObjectOptionError } from "../errors.ts";
 import { sweepDeleted } from "../legacy/deleted-records.ts";
-import { type ObjectsOptions, objectsTable } from "../options.ts";
+import { type ObjectsOptions, objectsTable, ownKeysOf } from "../options.ts";
 import { standInType } from "../workflows/methods.ts";
 import { ReplayCheck } from "../workflows/replay/replay-check.ts";
 import { FinishedRuns } from "../workflows/retention/finished-runs.ts";
@@ -122,6 +123,7 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
       ? new AnyWorkflow((type) => ({ ...standInType(type), version: 1 }))
       : typesOf(definitions);
     const wait = { signal, timeoutMs: options.timeoutMs };
+    reserveKeys(store, ownKeysOf(options.prefix));
     const wiring = await setup.wire(host, store, options.prefix, wait);
     if (options.runs) for (const type of types.keys()) wiring.demand("write", type);
     const node = new ObjectsNode({ host, store, wiring, options }, definitions, types, setup);
