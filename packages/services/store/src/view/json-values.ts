@@ -3,7 +3,7 @@ import { kindOfValue } from "@coterie/node-kit";
 import { parseInput, type StandardSchema } from "@coterie/service-blocks/internal";
 import type { Entry } from "../entry.ts";
 import { StoreOptionError, StoreValueError } from "../errors.ts";
-import { asJson, unseenIn, withUnseen } from "./unseen-data.ts";
+import { asJson, withUnseen } from "./unseen-data.ts";
 
 /** What JSON would silently change in this value, not counting its members. */
 function lossOf(value: unknown, isProperty: boolean, allowsToJson: boolean): string | undefined {
@@ -68,9 +68,9 @@ export class JsonValues<Out> {
     };
     return async (text) => {
       const changed = JSON.parse(text);
-      const unseen = [...unseenIn({ stored, seen, changed }, refuse)];
-      if (unseen.length === 0) return text;
-      const kept = await withUnseen(changed, unseen, (value) => this.check(entry.key, JSON.stringify(value)));
+      const read = (value: unknown): unknown => this.check(entry.key, JSON.stringify(value));
+      const kept = await withUnseen({ stored, seen, changed }, read, refuse);
+      if (kept === changed) return text;
       return isDeepStrictEqual(kept, stored) ? entry.value : JSON.stringify(kept);
     };
   }

@@ -4,10 +4,17 @@ import { isDeepStrictEqual } from "node:util";
 
 type Fields = Record<string, unknown>;
 
+type Path = readonly string[];
+
+/** Returns the schema's output, or throws. */
+type Read = (value: unknown) => unknown;
+
 /** A stored value that the result of an update lacks, although the update has not changed it. */
 interface Unseen {
-  readonly path: readonly string[];
+  readonly path: Path;
   readonly stored: unknown;
+  /** Whether the schema's output has nothing at this path. */
+  readonly isAbsent?: boolean;
 }
 
 const isFields = (value: unknown): value is Fields =>
@@ -27,18 +34,6 @@ export function asJson(output: unknown): unknown {
   }
 }
 
-/** The path of a stored field that the schema has stripped, if there is one. */
-function strippedIn(stored: unknown, seen: unknown): string[] | undefined {
-  const areLists = Array.isArray(stored) && Array.isArray(seen);
-  if (!areLists && !(isFields(stored) && isFields(seen))) return undefined;
-  for (const [name, value] of Object.entries(stored as Fields)) {
-    if (!Object.hasOwn(seen as Fields, name) && value !== null) return [name];
-    const rest = strippedIn(value, fieldOf(seen as Fields, name));
-    if (rest) return [name, ...rest];
-  }
-  return undefined;
-}
-
 /** The values of one update as JSON: in the store, as the update has seen them, and as it has returned them. */
 export interface Update {
   readonly stored: unknown;
@@ -46,54 +41,93 @@ export interface Update {
   readonly changed: unknown;
 }
 
-/** Calls `refuse` with the path of a stripped field in a changed array, whose elements cannot be matched with the stored ones. */
-export function* unseenIn(
-  { stored, seen, changed }: Update,
-  refuse: (path: readonly string[]) => never,
-  path: readonly string[] = [],
-): Iterable<Unseen> {
+/** Adds the paths of the stored fields that the output lacks. Elements with the same fields count once. */
+function addAbsent(stored: unknown, seen: unknown, path: Path, found: Map<string, Path>, shape = ""): void {
+  const areLists = Array.isArray(stored) && Array.isArray(seen);
+  if (!areLists && !(isFields(stored) && isFields(seen))) return;
+  for (const [name, value] of Object.entries(stored as Fields)) {
+    const inner = areLists ? `${shape}/` : `${shape}/${Object.keys(stored as Fields).length}:${name}`;
+    if (Object.hasOwn(seen as Fields, name))
+      addAbsent(value, fieldOf(seen as Fields, name), [...path, name], found, inner);
+    else if (value !== null && !found.has(inner)) found.set(inner, [...path, name]);
+  }
+}
+
+/** Adds to `lost` the absent fields in changed arrays, whose elements cannot be matched with the stored ones. */
+function* unseenIn({ stored, seen, changed }: Update, lost: Map<string, Path>, path: Path): Iterable<Unseen> {
   if (isDeepStrictEqual(stored, seen)) return;
   if (isFields(stored) && isFields(seen) && isFields(changed)) {
     for (const [name, value] of Object.entries(stored)) {
       const field = { stored: value, seen: fieldOf(seen, name), changed: fieldOf(changed, name) };
-      yield* unseenIn(field, refuse, [...path, name]);
+      yield* unseenIn(field, lost, [...path, name]);
     }
-  } else if (isDeepStrictEqual(seen, changed)) yield { path, stored };
+  } else if (isDeepStrictEqual(seen, changed)) yield { path, stored, isAbsent: seen === undefined };
   else if (Array.isArray(stored) && Array.isArray(seen) && Array.isArray(changed) && changed.length > 0) {
-    const stripped = strippedIn(stored, seen);
     if (isDeepStrictEqual(seen, changed.slice(0, seen.length)))
       yield { path, stored: [...stored, ...changed.slice(seen.length)] };
-    else if (stripped) refuse([...path, ...stripped]);
+    else addAbsent(stored, seen, path, lost, JSON.stringify(path));
   }
 }
 
-function withOne(value: unknown, { path: [name, ...path], stored }: Unseen): unknown {
-  if (name === undefined) return stored;
-  const fields = value as Fields;
-  return { ...fields, [name]: withOne(fieldOf(fields, name), { path, stored }) };
+/** A copy of a value with these parts. */
+function withParts(value: unknown, parts: readonly Unseen[]): unknown {
+  const root = { value: structuredClone(value) };
+  for (const { path, stored } of parts) {
+    const names = ["value", ...path];
+    const last = names.pop()!;
+    const parent = names.reduce((fields, name) => fields[name] as Fields, root as Fields);
+    // An assignment would not create a field named `__proto__`.
+    Object.defineProperty(parent, last, { value: stored, enumerable: true, configurable: true });
+  }
+  return root.value;
 }
 
-/**
- * Puts the unseen data back into a changed value. Leaves out a part that changes what the schema reads: the schema then knows
- * that part, such as the former name of a field.
- */
-export async function withUnseen(
-  changed: unknown,
-  unseen: readonly Unseen[],
-  read: (value: unknown) => unknown,
-): Promise<unknown> {
-  const whole = unseen.reduce(withOne, changed);
-  const wanted = await read(changed);
-  const readsAlike = async (value: unknown): Promise<boolean> => {
+/** Returns a test of whether the schema reads a value alike with some other parts. */
+async function alikeTo(value: unknown, read: Read): Promise<(parts: readonly Unseen[]) => Promise<boolean>> {
+  const wanted = await read(value);
+  // A schema whose output varies, such as one with a random default, can only accept or refuse.
+  const varies = !isDeepStrictEqual(await read(value), wanted);
+  return async (parts) => {
     try {
-      return isDeepStrictEqual(await read(value), wanted);
+      const output = await read(withParts(value, parts));
+      return varies || isDeepStrictEqual(output, wanted);
     } catch {
       return false;
     }
   };
-  // A schema whose output varies, such as one with a random default, allows no comparison.
-  if ((await readsAlike(whole)) || !(await readsAlike(changed))) return whole;
-  let kept = changed;
-  for (const part of unseen) if (await readsAlike(withOne(kept, part))) kept = withOne(kept, part);
-  return kept;
+}
+
+/** A transform may rename or hide a field that the schema knows. The schema then notices a senseless value in that field. */
+const probeAt = (path: Path): Unseen => ({ path, stored: [[null]] });
+
+/**
+ * Puts the unseen data back into a changed value. Leaves out each part that the schema knows, such as the former name of a field.
+ * Calls `refuse` with the path of an unknown field in a changed array.
+ */
+export async function withUnseen(
+  update: Update,
+  read: Read,
+  refuse: (path: Path) => never,
+): Promise<unknown> {
+  const { stored, changed } = update;
+  const lost = new Map<string, Path>();
+  const unseen = [...unseenIn(update, lost, [])];
+  if (lost.size > 0) {
+    const ignores = await alikeTo(stored, read);
+    for (const path of lost.values()) if (await ignores([probeAt(path)])) refuse(path);
+  }
+  if (unseen.length === 0) return changed;
+  const ignores = await alikeTo(changed, read);
+  const kept: Unseen[] = [];
+  const keep = async (parts: readonly Unseen[]): Promise<void> => {
+    const probes = parts.map((part) => (part.isAbsent ? probeAt(part.path) : part));
+    if ((await ignores(probes)) && (await ignores([...kept, ...parts]))) {
+      for (const part of parts) kept.push(part);
+    } else if (parts.length > 1) {
+      await keep(parts.slice(0, parts.length >> 1));
+      await keep(parts.slice(parts.length >> 1));
+    }
+  };
+  await keep(unseen);
+  return withParts(changed, kept);
 }

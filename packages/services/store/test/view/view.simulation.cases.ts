@@ -229,3 +229,43 @@ test("an update keeps the stored data that its schema hides", async (t) => {
     t.deepEqual((await stored()).tags, [{ id: 2 }, { id: 1 }]);
   });
 });
+
+test("an update neither keeps nor misses the fields that a transform renames or hides", async (t) => {
+  class User {
+    readonly #name: string;
+    constructor({ name }) {
+      this.#name = name;
+    }
+    get name() {
+      return this.#name;
+    }
+  }
+  const titled = z.preprocess((user) => ({ name: user.title ?? user.name }), z.object({ name: z.string() }));
+  const items = z.array(z.object({ key: z.number() }).transform(({ key }) => ({ id: key })));
+  const append = (all) => [...all.map(({ id }) => ({ key: id })), { key: 2 }];
+  const trials = [
+    [items, [{ key: 1 }], append, [{ key: 1 }, { key: 2 }]],
+    [z.array(titled), [{ title: "A" }, { title: "B" }], (all) => all.slice(1), [{ name: "B" }]],
+    [
+      z.object({ name: z.string(), token: z.string().optional() }).transform((user) => new User(user)),
+      { name: "A", token: "t", n: 1 },
+      ({ name }) => ({ name }),
+      { name: "A", n: 1 },
+    ],
+    [
+      titled.transform((user) => ({ ...user, greet: () => user.name })),
+      { title: "A", n: 1 },
+      () => ({ name: "B" }),
+      { name: "B", n: 1 },
+    ],
+  ];
+  await run(await members(4), async (store) => {
+    for (const [schema, before, change, after] of trials) {
+      await store.put("a", JSON.stringify(before));
+      await storeView(store, "", { schema }).update("a", change);
+      t.deepEqual(JSON.parse((await store.get("a")).value), after);
+    }
+    await store.put("a", JSON.stringify([{ key: 0 }, { key: 1, by: "x" }]));
+    await t.throwsAsync(storeView(store, "", { schema: items }).update("a", append), { message: /1\.by/ });
+  });
+});
