@@ -159,6 +159,13 @@ export function done<Value extends Pick<Done, "refused"> = Done>(
   throw errorOf(result as Refusal, explain);
 }
 
+/** The refusal of a deletion that reaches both the keys of objects and other keys. */
+export function mixedDeletion(prefix: string): Error {
+  return new StoreOptionError(
+    `Nothing was deleted, because the range includes the keys under "${prefix}", which hold durable objects and workflows. Name a prefix of your own keys, as in { prefix: "cache/" }.`,
+  );
+}
+
 export function errorOf(refusal: Refusal, explain?: ExplainFull): Error {
   switch (refusal.refused) {
     case "lost":
@@ -183,6 +190,8 @@ export function errorOf(refusal: Refusal, explain?: ExplainFull): Error {
       return new StoreLimitError(
         `A group of the store has reached its limit of ${refusal.limit} ranges. Use transactions with fewer keys from different groups.`,
       );
+    case "spared":
+      return mixedDeletion("$objects/");
     case "exists":
       return new StoreOptionError(`The lease ${refusal.lease} already exists.`);
     case "guard":

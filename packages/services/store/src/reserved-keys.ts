@@ -1,12 +1,13 @@
 import { bytesOf, textOf } from "./bytes.ts";
 import type { Transaction } from "./core/commands.ts";
-import { contains, type KeyRange, keysWithPrefix, overlaps } from "./core/key-range.ts";
-import { StoreOptionError } from "./errors.ts";
+import { common, contains, type KeyRange, keysWithPrefix, overlaps } from "./core/key-range.ts";
+import { mixedDeletion } from "./errors.ts";
 import type { Base } from "./node/base.ts";
 import type { Store } from "./store.ts";
 
 /** Durable objects and workflows keep their data here by default. Every process knows that, even one without objects. */
-const defaults: readonly KeyRange[] = [keysWithPrefix("$objects/")];
+const objectKeys: KeyRange = keysWithPrefix("$objects/");
+const defaults: readonly KeyRange[] = [objectKeys];
 
 const byBase: WeakMap<Base, readonly KeyRange[]> = new WeakMap();
 
@@ -29,15 +30,24 @@ export function isReserved(base: Base, keys: KeyRange): boolean {
   return reservedIn(base).some((reserved) => isWithin(keys, reserved));
 }
 
-/** Throws `StoreOptionError` if a deletion reaches both the keys of a service and other keys. */
-export function refuseMixedDeletions(base: Base, transaction: Transaction): void {
+/** The keys under `$objects/` that a deletion reaches along with other keys. The deletion is refused if any of them exists. */
+export function sparedBy(keys: KeyRange): KeyRange | undefined {
+  return overlaps(objectKeys, keys) && !isWithin(keys, objectKeys) ? common(objectKeys, keys) : undefined;
+}
+
+/**
+ * The keys that a transaction's deletions must spare. Throws `StoreOptionError` if a deletion reaches both other keys and those that
+ * a running service has reserved.
+ */
+export function sparedIn(base: Base, transaction: Transaction): readonly KeyRange[] | undefined {
+  let spares: KeyRange[] | undefined;
   for (const steps of [transaction.do, transaction.else])
     for (const step of steps) {
       if (step.type !== "delete" || step.keys.from === step.keys.to) continue;
-      const reached = reservedIn(base).find((reserved) => overlaps(reserved, step.keys));
-      if (reached && !isReserved(base, step.keys))
-        throw new StoreOptionError(
-          `Nothing was deleted, because the range includes the keys under "${textOf(reached.from)}", which hold durable objects and workflows. Name a prefix of your own keys, as in { prefix: "cache/" }.`,
-        );
+      const reached = reservedIn(base).find((keys) => keys !== objectKeys && overlaps(keys, step.keys));
+      if (reached && !isReserved(base, step.keys)) throw mixedDeletion(textOf(reached.from));
+      const spared = sparedBy(step.keys);
+      if (spared) spares = [...(spares ?? []), spared];
     }
+  return spares;
 }

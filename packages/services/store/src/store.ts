@@ -75,7 +75,7 @@ export interface Store extends AsyncDisposable {
   put(key: Data, value: Data, options?: PutOptions & Wait): Promise<number>;
   /**
    * Deletes keys. Resolves with the number of deleted keys. A range that is too large for one transaction is deleted in several.
-   * Use `txn` to delete all keys or none. Both refuse a range that includes other keys along with those under `$objects/`.
+   * Use `txn` to delete all keys or none. Both refuse a range that includes other keys along with existing ones under `$objects/`.
    */
   delete(keys: Keys, options?: Wait): Promise<number>;
   /** Reads one page of a range. Throws `CompactedError`, `FutureRevisionError`. */

@@ -57,7 +57,7 @@ test("each argument is accepted at its limit, and refused beyond it without a co
     ],
     [
       (keys) => store.txn({ else: [{ delete: keys }, { put: "b", value: "" }] }),
-      ["a", { from: "a", to: "b" }],
+      ["a", { to: "b" }],
       ["b", { from: "b" }],
     ],
     [
@@ -92,7 +92,7 @@ test("delete() divides a range that is too large for one transaction", async (t)
     await until(store.put(key, "x".repeat(400_000)));
   await t.throwsAsync(until(store.txn({ do: [{ delete: { prefix: "b/" } }] })), { code: "STORE_LIMIT" });
   t.is(await until(store.delete({ prefix: "b/" }, { timeoutMs: 60_000 })), 5);
-  t.is(await until(store.delete({ from: "a" })), 2);
+  t.is(await until(store.delete({})), 2);
 });
 
 test("each call passes its signal, its timeout and its consistency to the log", async (t) => {

@@ -228,7 +228,7 @@ bothWays("refuses invalid arguments before they reach the log", async (t, stores
           { put: "x", value: "2" },
         ],
       }),
-    () => store.txn({ do: [{ put: "x", value: "1" }, { delete: { prefix: "x" } }] }),
+    () => store.txn({ do: [{ put: "x", value: "1" }, { delete: { prefix: "" } }] }),
     () => store.txn({ do: [{ set: "x" } as never] }),
   ];
   for (const call of wrong)

@@ -73,6 +73,8 @@ type OwnCommand =
       readonly reserveShare?: number;
       /** The result has no answers. A command with this field must have `version: 6`. */
       readonly omitsAnswers?: true;
+      /** The transaction is refused if any of these keys exists. They are among the keys that it may delete. */
+      readonly spares?: readonly KeyRange[];
     } & Transaction)
   | {
       readonly type: "grant";
@@ -182,6 +184,8 @@ export type Refusal =
   | { readonly refused: "full" | "changes" | "leases" | "size" | "ranges"; readonly limit: number }
   /** `guard`: the data next to the keys changed. `elsewhere`: another shard owns a key. `giving`: a migration is running. */
   | { readonly refused: "guard" | "elsewhere" | "giving" }
+  /** A key that the transaction spares exists. */
+  | { readonly refused: "spared" }
   | { readonly refused: "compacted"; readonly revision: number; readonly compacted: number }
   | { readonly refused: "future"; readonly revision: number; readonly current: number };
 

@@ -146,6 +146,9 @@ export class State implements ShardSummary {
       this.reserveStart ??= reserveStartOf(this.bytesMax, this.bytes);
     switch (command.type) {
       case "transaction": {
+        if (command.spares && this.#has(command))
+          for (const keys of command.spares)
+            for (const _ of this.keyspace.keysIn(keys)) return { refused: "spared" };
         const changesMax = isVersion2 ? Number.POSITIVE_INFINITY : this.limits.changesMax;
         const result = yield* this.#write(command, command, changesMax);
         return command.omitsAnswers && !result.refused ? { ...result, answers: [] } : result;

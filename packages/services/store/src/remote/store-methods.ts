@@ -16,7 +16,7 @@ import { onlyGroupOf } from "../node/only-group.ts";
 import { demandFewOverlaps } from "../node/request-costs.ts";
 import { Shards } from "../node/shards/shards.ts";
 import { StoreNode } from "../node/store-node.ts";
-import { refuseMixedDeletions } from "../reserved-keys.ts";
+import { sparedIn } from "../reserved-keys.ts";
 import type { Store } from "../store.ts";
 import type { Backend } from "./backend.ts";
 import { pollChanges } from "./change-polls.ts";
@@ -56,10 +56,11 @@ export function storeMethods(
       const transaction =
         valid.type === "put" ? ({ type: "transaction", if: [], do: [valid], else: [] } as const) : valid;
       rights.demandFor(transaction);
-      refuseMixedDeletions((store as StoreNode).base, transaction);
+      const spares = sparedIn((store as StoreNode).base, transaction);
       if (valid.type === "transaction") demandFewOverlaps(valid);
       const isNew = valid.type === "transaction" && valid.omitsAnswers;
-      return backend.afford(isNew ? { ...valid, version: batchVersion } : transaction, call);
+      const versioned = isNew ? { ...valid, version: batchVersion } : transaction;
+      return backend.afford(spares ? { ...versioned, spares } : versioned, call);
     }
     if (valid.type === "compact") {
       rights.demand("write", allKeys);

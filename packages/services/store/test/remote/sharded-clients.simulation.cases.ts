@@ -222,7 +222,7 @@ test("shards: a typed view lists, watches and updates keys in both shards", asyn
       world,
       async (store) => {
         const counts = storeView(store, "");
-        await store.delete({ from: "a" });
+        await store.delete({});
         await using changes = counts.watch({ from: (await counts.list()).revision + 1 });
         for (const key of ["z", "a", "z"]) await counts.update(key, (count = 0) => count + 1);
         const pair = ({ key, value }) => `${key}=${value}`;

@@ -231,17 +231,17 @@ test("a transaction moves its keys to the first shard that can get them, or fail
       const { store, until } = await split({ limits });
       for (const keys of [low, high]) await until(putAll(store, [...keys], value));
       const ending = await until(
-        store.txn({ do: [{ delete: { from: "a" } }] }).then(
+        store.txn({ do: [{ delete: {} }] }).then(
           ({ results }) => results[0],
           ({ name }) => name,
         ),
       );
       t.is(ending, owner === undefined ? "StoreLimitError" : 5);
       t.is(
-        store.base.all.findIndex(({ owned }) => owned.has({ ...allKeys, from: "a" })),
+        store.base.all.findIndex(({ owned }) => owned.has(allKeys)),
         owner ?? -1,
       );
-      t.is(await until(store.delete({ from: "a" })), owner === undefined ? 6 : 0, "delete() works in parts");
+      t.is(await until(store.delete({})), owner === undefined ? 6 : 0, "delete() works in parts");
     }
   for (const [options, value, message, gives] of [
     [{ commandBytesMax: 1_000 }, "x".repeat(600), /too many to migrate.*512 KiB/, 0],

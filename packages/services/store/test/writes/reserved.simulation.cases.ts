@@ -17,6 +17,20 @@ bothWays("a deletion reaches either the keys of objects or others", async (t, st
     for (const keys of [{ prefix: "cache/" }, { to: "$objects/" }, { prefix: "$objects/" }])
       counts.push(await store.delete(keys));
     t.deepEqual(counts, [1, 1, 1]);
+    for (const key of ["!", "cache/a"]) await store.put(key, "");
+    t.is(await store.delete({}), 2, "a store without objects has nothing to protect");
+  });
+});
+
+test("a deletion in parts spares objects too", async (t) => {
+  const world = await members(1, 1, { groups: 2 });
+  await run(world, (store) => store.base.migrate(0, { from: "m", to: null }, 1));
+  await run(world, async (store) => {
+    // Neither shard's keys can migrate, so no single transaction can delete all.
+    for (const key of ["!", "z"]) await store.put(key, "x".repeat(600_000));
+    await store.put("$objects/data/a", "");
+    await t.throwsAsync(store.delete({}), refusal);
+    t.deepEqual([await store.delete({ prefix: "$objects/" }), await store.delete({})], [1, 2]);
   });
 });
 

@@ -3,7 +3,8 @@ import { rethrowAfter } from "@coterie/service-blocks/internal";
 import type { Operation } from "../../core/commands.ts";
 import { type Bytes, type KeyRange, oneKey } from "../../core/key-range.ts";
 import type { Page } from "../../core/keyspace/keyspace.ts";
-import { done } from "../../errors.ts";
+import { done, errorOf } from "../../errors.ts";
+import { sparedBy } from "../../reserved-keys.ts";
 import type { Base } from "../base.ts";
 
 const keysMax = 1_000;
@@ -33,14 +34,28 @@ export async function deleteInParts(base: Base, clock: Clock, range: KeyRange, w
       await remove(keys.slice(keys.length >> 1));
     }
   };
+  const list = async (keys: KeyRange, limit: number): Promise<Page> => {
+    const listing = only({ type: "get", keys, limit, bytesMax });
+    return done(await base.read({ revision: 0, ...listing }, left())).answers[0] as Page;
+  };
+  const spared = sparedBy(range);
+  if (spared && (await list(spared, 1)).entries.length > 0) throw errorOf({ refused: "spared" });
+  // Objects may be created in the meantime, so no part includes their keys.
+  const sides = spared
+    ? [
+        { from: range.from, to: spared.from },
+        { from: spared.to!, to: range.to },
+      ]
+    : [range];
   try {
-    for (let keys = range; ;) {
-      const listing = only({ type: "get", keys, limit: keysMax, bytesMax });
-      const { entries, more } = done(await base.read({ revision: 0, ...listing }, left())).answers[0] as Page;
-      if (entries.length > 0) await remove(entries.map(({ key }) => key));
-      if (!more) return deleted;
-      keys = { from: oneKey(entries.at(-1)!.key).to!, to: range.to };
-    }
+    for (const side of sides)
+      for (let keys = side; keys.from !== keys.to;) {
+        const { entries, more } = await list(keys, keysMax);
+        if (entries.length > 0) await remove(entries.map(({ key }) => key));
+        if (!more) break;
+        keys = { from: oneKey(entries.at(-1)!.key).to!, to: side.to };
+      }
+    return deleted;
   } catch (error) {
     rethrowAfter(deleted, error);
   }
