@@ -1,6 +1,6 @@
 import { bytesOf, textOf } from "./bytes.ts";
 import type { Transaction } from "./core/commands.ts";
-import { common, contains, type KeyRange, keysWithPrefix, overlaps } from "./core/key-range.ts";
+import { common, contains, type KeyRange, keysWithPrefix, oneKey, overlaps } from "./core/key-range.ts";
 import { mixedDeletion } from "./errors.ts";
 import type { Base } from "./node/base.ts";
 import type { Store } from "./store.ts";
@@ -17,11 +17,11 @@ function isWithin({ from, to }: KeyRange, outer: KeyRange): boolean {
   return contains(outer, from) && (outer.to === null || (to !== null && to <= outer.to));
 }
 
-/** Tells this process's store that the keys with these prefixes belong to a service. */
-export function reserveKeys(store: Store, prefixes: readonly string[]): void {
+/** Tells this process's store that these keys belong to a service. A name that ends with a slash is a prefix. */
+export function reserveKeys(store: Store, names: readonly string[]): void {
   const { base } = store as { readonly base?: Base };
   if (!base) return;
-  const added = prefixes.map((prefix) => keysWithPrefix(bytesOf(prefix, "prefix")));
+  const added = names.map((name) => (name.endsWith("/") ? keysWithPrefix : oneKey)(bytesOf(name, "prefix")));
   byBase.set(base, [...reservedIn(base), ...added.filter((keys) => !isReserved(base, keys))]);
 }
 

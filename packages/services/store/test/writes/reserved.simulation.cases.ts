@@ -1,6 +1,7 @@
 // Deletions that reach the keys of durable objects.
 import test from "ava";
-import { reserveKeys } from "../../src/face.ts";
+import { keysWithPrefix } from "../../src/core/key-range.ts";
+import { isReserved, reserveKeys } from "../../src/reserved-keys.ts";
 import { run } from "../support/run.ts";
 import { bothWays, members } from "../support/stores.ts";
 
@@ -36,7 +37,8 @@ test("a deletion in parts spares objects too", async (t) => {
 
 test("objects with another prefix reserve their keys", async (t) => {
   await run(await members(1), async (store) => {
-    reserveKeys(store.borrow(), ["shop/data/"]);
+    reserveKeys(store.borrow(), ["shop/data/", "shop/history"]);
+    t.false(isReserved(store.base, keysWithPrefix("shop/history/")));
     await t.throwsAsync(store.delete({ prefix: "shop/" }), refusal);
     t.is(await store.delete({ prefix: "shop/cache/" }), 0);
   });
