@@ -4,6 +4,7 @@ import { World } from "@coterie/simulation";
 import test from "ava";
 import { Machine } from "../../src/core/machine.ts";
 import { stateLimits } from "../../src/core/state.ts";
+import { done } from "../../src/errors.ts";
 import { openStore } from "../../src/node/open.ts";
 import { run } from "../support/run.ts";
 
@@ -31,7 +32,7 @@ async function leasedKeys(first) {
     world.start(id);
     await world.runFor(8_000);
   };
-  const propose = (type) => run(world, (store) => store.base.propose({ type, lease }));
+  const propose = (type, id) => run(world, (store) => store.base.propose({ type, lease }), id);
   return { world, restart, propose, last: () => world.node("n1").base.all[2].state };
 }
 
@@ -63,4 +64,16 @@ test("a member that stays down does not keep keys from a new group", async (t) =
   await world.until(() => last().keyspace.size > 0, 100_000);
   t.true(last().keyspace.size > 0);
   t.is(await countOn(world, "n1"), keys.length);
+});
+
+test("a member that returns with too few groups confirms no renewal or revocation", async (t) => {
+  const { world, restart, propose, last } = await leasedKeys(2);
+  await restart("n1");
+  await restart("n2");
+  const heal = world.partition(["n1", "n2"], ["n3"]);
+  await world.until(() => last().keyspace.size > 0, 100_000);
+  heal();
+  await world.runFor(5_000);
+  for (const type of ["renew", "revoke"])
+    await t.throwsAsync(propose(type, "n3").then(done), { code: "STORE_OPTION", message: /groups/ });
 });

@@ -143,6 +143,8 @@ export class Shards implements Base {
     const isLost = (i: number): boolean => results[i]!.refused === "lost";
     if (!isLost(0) && results.some((_, i) => isLost(i)))
       results = await inAll(this.all.map(async (shard, i) => (isLost(i) ? send(shard) : results[i]!)));
+    // A node with too few groups has not reached all copies of the lease.
+    this.#demandUsable();
     // A shard needs the older leases only when it gets its first keys.
     const counts = (i: number): boolean => !isLost(i) || !isNew(this.all, i);
     return results.find(({ refused }, i) => refused !== undefined && counts(i)) ?? results[0]!;
