@@ -60,10 +60,10 @@ const contents: readonly Item[] = [
   ),
   group(
     "Operations",
-    within("operations", "production backup upgrades"),
+    within("operations", "production backup"),
     group(
       lookUp,
-      within("operations", "security networks kubernetes monitoring tracing"),
+      within("operations", "upgrades security networks kubernetes monitoring tracing"),
       within("operations", "outages folders membership nodes troubleshooting known-issues"),
     ),
   ),

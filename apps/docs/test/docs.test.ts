@@ -52,7 +52,7 @@ test("the menu has six entries, and shows the protocols directly after Start", (
   t.regex(JSON.stringify(sidebar[1]), /"packages\/raft"/);
 });
 
-test("the pages that a new user reads have fewer than 30,000 words, as `wc -w` counts them", (t) => {
+test("the pages that a new user reads have fewer than 26,500 words, as `wc -w` counts them", (t) => {
   const toRead = (entry: Entry): string[] => {
     if ("items" in entry) return isLookedUp(entry.label) ? [] : entry.items.flatMap(toRead);
     return "slug" in entry ? [entry.slug] : [];
@@ -62,7 +62,7 @@ test("the pages that a new user reads have fewer than 30,000 words, as `wc -w` c
   const path = pages.filter(({ slug }) => slugs.includes(slug));
   const words = path.flatMap(({ markdown }) => markdown.match(/\S+/g)).length;
   t.log(`${words} words in ${path.length} pages`);
-  t.true(words < 30_000, 'Shorten a page, or move it to a submenu "Look up".');
+  t.true(words < 26_500, 'Shorten a page, or move it to a submenu "Look up".');
 });
 
 test("every published package has a page, whose address does not name its group", (t) => {
