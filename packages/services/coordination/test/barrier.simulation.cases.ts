@@ -24,3 +24,15 @@ contract(
     );
   },
 );
+
+contract("the barriers below a barrier's name do not count as its nodes", async (t, Group) => {
+  const group = await Group.open("barrier");
+  await group.ask("n1", (node) => node.barrier("deploy/schema", 1));
+  const pass = (id: string) => group.start(id, (node) => node.barrier("deploy", 2));
+  const first = pass("n1");
+  await group.world.runFor(2_000);
+  t.false("settled" in first);
+  const both = [first, pass("n2")];
+  await group.world.until(() => both.every((one) => "settled" in one), 10_000);
+  t.true(both.every((one) => "settled" in one));
+});

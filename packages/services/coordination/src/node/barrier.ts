@@ -35,7 +35,7 @@ export async function passBarrier(
       if (names.includes(open)) return;
       // The session ended while this node waited.
       if (!names.includes(id)) await writeOwnFile(files, `${at}/${id}`, "", { signal });
-      if (names.length < count) continue;
+      if (names.length < count || (await nodesAmong(files, at, names, signal)) < count) continue;
       await files.write(`${at}/${open}`, "", { ifRevision: 0, signal }).catch((error) => {
         if (!(error instanceof ConflictError)) throw error;
       });
@@ -46,6 +46,19 @@ export async function passBarrier(
     void leaveBarrier(files, id, name);
     throw error;
   }
+}
+
+/** Only ephemeral files stand for nodes. The barrier `deploy/schema` leaves a folder in that of `deploy`. */
+async function nodesAmong(
+  files: Files,
+  path: string,
+  names: readonly string[],
+  signal: AbortSignal | undefined,
+): Promise<number> {
+  let count = 0;
+  for (const name of names)
+    if ((await files.read(`${path}/${name}`, { consistency: "stale", signal }))?.isEphemeral) count++;
+  return count;
 }
 
 async function namesIn(files: Files, path: string, signal: AbortSignal | undefined): Promise<string[]> {
