@@ -32,3 +32,17 @@ contract(
     t.deepEqual([...(await group.ask(leader, (node) => node.names.find("web"))).keys()], [nameA]);
   },
 );
+
+contract("the services below a service's name are not found as its nodes", async (t, Group) => {
+  const group = await Group.open("names");
+  await group.ask("n1", (node) => node.names.register("web/admin", "http://admin"));
+  await group.ask("n1", (node) => node.names.register("web", ""));
+  await group.ask("n1", (node) => node.files.write("/services/web/fixed", "http://fixed"));
+  t.deepEqual(
+    await group.ask("n2", (node) => node.names.find("web")),
+    new Map([
+      ["fixed", "http://fixed"],
+      [group.nameOf("n1"), ""],
+    ]),
+  );
+});

@@ -121,7 +121,8 @@ export class ServiceNames implements Names {
       reading = { ...options, consistency: "stale", maxStalenessMs: undefined };
       for (const id of names) {
         const file = await this.#files.read(`${at}/${id}`, reading);
-        if (file !== null) found.set(id, file.content);
+        // The service `web/admin` leaves an empty folder in that of `web`.
+        if (file !== null && (file.isEphemeral || file.content !== "")) found.set(id, file.content);
       }
       if (next === undefined) return found;
       after = next;
