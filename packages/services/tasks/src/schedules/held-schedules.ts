@@ -141,7 +141,7 @@ export class HeldSchedules {
         held.since = rival || ended?.body.successor ? wall : Math.max(held.since, ended?.body.at ?? wall);
         if (!this.#unsent.resume.has(held)) warn(() => `The ${titleOf(held.declaration)} ${comesBack}`);
         this.#unsent.resume.add(held);
-      } else if (!(isRivalHeld || (rival === own && needsProcess(rival)))) continue;
+      } else if (!needsProcess(rival)) continue;
       else if (asked?.body.kind === "question") {
         if (now - asked.readAt < askMs + (isRivalHeld ? 0 : reconnectMs)) continue;
         // The successor has stopped shortly before the question, and may not have recorded its last run.

@@ -385,3 +385,40 @@ test("a token schedules, lists and removes only its own names, and each failure 
     { name: "OptionError", message: /openCluster/ },
   );
 });
+
+test("each time runs once if an old node restarts while the other nodes get an id [slow]", async (t) => {
+  const { world, ask, every, restart, messages, secondsSince } = await start({ voters: 3, clients: 0 });
+  await betweenRuns(world);
+  const since = world.host("n1").clock.wall();
+  for (const [at, id] of [["n1"], ["n2"], ["n2", "x"], ["n1"], ["n1", "x"]]) {
+    await ask(at, ({ tasks }) => tasks.close());
+    await restart(at);
+    await every(at, eachSecond, 1, { id });
+    await world.runFor(6_000);
+  }
+  await betweenRuns(world);
+  const all = await ask("n3", ({ tasks }) => tasks.storedSchedules({ all: true }));
+  t.deepEqual([all.map(({ id }) => id), (await messages("job")).length], [["x"], secondsSince(since)]);
+});
+
+for (const [where, old] of [
+  ["node", "n1"],
+  ["client", "n4"],
+])
+  test(`a node's schedule with an id returns once an old ${where} without the id has stopped [slow]`, async (t) => {
+    const { world, ask, every, exit, messages, secondsSince } = await start({ voters: 3, clients: 1 });
+    await betweenRuns(world);
+    const since = world.host("n1").clock.wall();
+    await every(old, eachSecond, 1);
+    await world.runFor(6_000);
+    await every("n2", eachSecond, 1, { id: "x" });
+    await world.runFor(6_000);
+    await exit(old);
+    await every(old, eachSecond, 1);
+    await world.runFor(6_000);
+    await exit(old);
+    await world.runFor(60_000);
+    await betweenRuns(world);
+    const all = await ask("n3", ({ tasks }) => tasks.storedSchedules({ all: true }));
+    t.deepEqual([all.map(({ id }) => id), (await messages("job")).length], [["x"], secondsSince(since)]);
+  });

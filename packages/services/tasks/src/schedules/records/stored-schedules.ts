@@ -225,7 +225,7 @@ export class StoredSchedules {
         const others = siblings.filter((one) => !(own.includes(one) || retired.get(one)?.successor));
         const mayEdit = (action === "store" || action === "hold") && (!current || isBack);
         const undone = mayEdit
-          ? this.#undoneBy(before, (one) => isNeeded(one) || latest.has(one))
+          ? this.#undoneBy(before, at, (one) => isNeeded(one) || latest.has(one))
           : undefined;
         const edited = undone ?? (mayEdit ? this.#editedBy(declaration, before, others, at) : undefined);
         const skips = isBack && declaration.catchUp === "none";
@@ -300,13 +300,15 @@ export class StoredSchedules {
     return since ? timeAfter(stored.body.declaration, since) <= at : false;
   }
 
-  /** The stored successor that a returning schedule replaces in turn. Only one of the two has an `id`, so both would fire. */
-  #undoneBy(before: Stored | undefined, isNeeded: (identity: string) => boolean): Stored | undefined {
+  /** The successor that a returning schedule replaces in turn. Only one of the two has an `id`, so both would fire. */
+  #undoneBy(
+    before: Stored | undefined,
+    at: number,
+    isNeeded: (identity: string) => boolean,
+  ): Stored | undefined {
     const identity = before && this.retirementOf(before)?.body.successor;
     const successor = identity && !isNeeded(identity) ? this.current(identity) : undefined;
-    return successor?.body.kind === "schedule" && successor.body.declaration.needsCode
-      ? successor
-      : undefined;
+    return successor?.body.declaration.needsCode && !this.wasAway(successor, at) ? successor : undefined;
   }
 
   /** The sibling after whose last run a new or returning schedule continues. */
