@@ -401,6 +401,22 @@ test("each time runs once if an old node restarts while the other nodes get an i
   t.deepEqual([all.map(({ id }) => id), (await messages("job")).length], [["x"], secondsSince(since)]);
 });
 
+test("an edit of the times repeats no run of a schedule that has just got its id", async (t) => {
+  const { world, every, messages, secondsSince } = await start({ voters: 3, clients: 0 });
+  await betweenRuns(world);
+  const since = world.host("n1").clock.wall();
+  for (const [at, pattern, id] of [
+    ["n1", eachSecond],
+    ["n2", eachSecond, "x"],
+    ["n3", "0-59 * * * * *", "x"],
+  ]) {
+    await every(at, pattern, 1, { id });
+    await world.runFor(4_000);
+  }
+  await betweenRuns(world);
+  t.is((await messages("job")).length, secondsSince(since));
+});
+
 for (const [where, old] of [
   ["node", "n1"],
   ["client", "n4"],

@@ -389,7 +389,9 @@ export class StoredSchedules {
     if (!before || (isOver && !catchesUp)) return {};
     if (timesOf(before.body.declaration) === timesOf(declaration))
       return { first: firstOf(before), previous: before.body.previous };
-    return { previous: previousOf(before.body, record, doneBy(before), wall) };
+    const [previous, own] = [previousOf(before.body, record, doneBy(before), wall), before.body.previous];
+    // A schedule that has just got its `id` still adds its runs with the earlier ids.
+    return { previous: own && at <= own.until ? { ...own, missed: previous.missed } : previous };
   }
 
   #retire({ id, body: { kind, identity } }: Stored): Retirement {
