@@ -36,7 +36,7 @@ export const defined = (runs) =>
 
 /** Starts the run "1" of the workflow `flow`, and lets it go as far as it can. */
 export async function started(t: ExecutionContext, runs, input?) {
-  const objects = await testObjects(defined(runs), { workWaitMs: 100 });
+  const objects = await testObjects(defined(runs));
   t.teardown(() => objects[Symbol.asyncDispose]());
   const flow = objects.get("flow", "1");
   const inspect = async () => {
