@@ -14,6 +14,7 @@ import "./writes/closing.simulation.cases.ts";
 import "./watches/resuming.simulation.cases.ts";
 import "./remote/sharded-clients.simulation.cases.ts";
 import "./watches/restored.simulation.cases.ts";
+import "./shards/pages.simulation.cases.ts";
 import "./shards/new-shards.simulation.cases.ts";
 import "./writes/reserved.simulation.cases.ts";
 import "./store.simulation.cases.ts";

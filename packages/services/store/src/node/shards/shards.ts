@@ -350,7 +350,8 @@ export class Shards implements Base {
       if (!isWhole) return this.#compactedAt(keys, query.revision);
       const latest = await this.#map.latest(asked, left);
       if (aligned().length > asked.length) return undefined;
-      const revision = query.revision || latest;
+      // A migration without keys adds no revision at which their new shard owns them.
+      const revision = query.revision || parts.reduce((at, { held }) => Math.max(at, held.since + 1), latest);
       await Promise.all(asked.map((shard) => this.#map.bringTo(shard, revision, left)));
       return this.#pageOf(shards, query, { revision, wait: left });
     });
