@@ -19,3 +19,16 @@ test("an idle store answers a range after a migration without keys", async (t) =
     for (const keys of ["x", {}]) t.deepEqual((await store.range(keys)).entries, []);
   });
 });
+
+test("a compaction does not fail a range of the latest revision", async (t) => {
+  const world = await twoShards();
+  world.on("n2", async (store) => {
+    for (let i = 0; i < 100; i++) await store.compact(await store.put("a", ""));
+  });
+  world.on("n3", async (store) => {
+    for (let i = 0; i < 300; i++) await store.put("b", "");
+  });
+  await run(world, async (store) => {
+    for (let i = 0; i < 200; i++) await t.notThrowsAsync(store.range("a"));
+  });
+});

@@ -378,7 +378,7 @@ export class Shards implements Base {
       const size = bytesMax && { bytesMax: Math.max(1, bytesMax - bytes) };
       const query: Query = { revision, if: [], do: [{ ...get, ...size }], else: [] };
       const result = await this.all[part.shard]!.read(query, { consistency: "stale", ...wait });
-      if (result.refused === "compacted") return result;
+      if (result.refused === "compacted" && asked) return result;
       if (result.refused !== undefined) return undefined;
       const page = result.answers[0] as Page;
       entries.push(...page.entries);
