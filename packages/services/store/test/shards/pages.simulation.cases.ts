@@ -32,3 +32,13 @@ test("a compaction does not fail a range of the latest revision", async (t) => {
     for (let i = 0; i < 200; i++) await t.notThrowsAsync(store.range("a"));
   });
 });
+
+test("concurrent ranges share the command that advances a shard", async (t) => {
+  await run(await twoShards(), async (store) => {
+    for (const value of "123") await store.put("a", value);
+    const applied = () => store.base.all[1].status().appliedIndex;
+    const before = applied();
+    await Promise.all(Array.from({ length: 100 }, () => store.range("a")));
+    t.is(applied() - before, 1);
+  });
+});

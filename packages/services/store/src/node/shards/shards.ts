@@ -352,7 +352,13 @@ export class Shards implements Base {
       if (aligned().length > asked.length) return undefined;
       // A migration without keys adds no revision at which their new shard owns them.
       const revision = query.revision || parts.reduce((at, { held }) => Math.max(at, held.since + 1), latest);
-      await Promise.all(asked.map((shard) => this.#map.bringTo(shard, revision, left)));
+      // Concurrent reads share these commands.
+      this.#map.advance(asked, revision);
+      await this.#retry(
+        "A read",
+        left,
+        async () => asked.every((one) => one.revision >= revision) || undefined,
+      );
       return this.#pageOf(shards, query, { revision, wait: left });
     });
   }
