@@ -13,9 +13,11 @@ type Read = (value: unknown) => unknown;
 interface Unseen {
   readonly path: Path;
   readonly stored: unknown;
-  /** Whether the schema's output has nothing at this path. */
-  readonly isAbsent?: boolean;
+  /** Tests the schema in place of `stored`. It is senseless where the output lacks data. */
+  readonly probe?: unknown;
 }
+
+const senseless = [[null]];
 
 const isFields = (value: unknown): value is Fields =>
   typeof value === "object" && value !== null && !Array.isArray(value);
@@ -61,11 +63,13 @@ function* unseenIn({ stored, seen, changed }: Update, lost: Map<string, Path>, p
       const field = { stored: value, seen: fieldOf(seen, name), changed: fieldOf(changed, name) };
       yield* unseenIn(field, lost, [...path, name]);
     }
-  } else if (isDeepStrictEqual(seen, changed)) yield { path, stored, isAbsent: seen === undefined };
+  } else if (isDeepStrictEqual(seen, changed))
+    yield { path, stored, probe: seen === undefined ? senseless : stored };
   else if (Array.isArray(stored) && Array.isArray(seen) && Array.isArray(changed) && changed.length > 0) {
-    if (isDeepStrictEqual(seen, changed.slice(0, seen.length)))
-      yield { path, stored: [...stored, ...changed.slice(seen.length)] };
-    else addAbsent(stored, seen, path, lost, JSON.stringify(path));
+    if (isDeepStrictEqual(seen, changed.slice(0, seen.length))) {
+      const all = [...stored, ...changed.slice(seen.length)];
+      yield { path, stored: all, probe: stored.length > seen.length ? [senseless, ...all] : all };
+    } else addAbsent(stored, seen, path, lost, JSON.stringify(path));
   }
 }
 
@@ -98,7 +102,7 @@ async function alikeTo(value: unknown, read: Read): Promise<(parts: readonly Uns
 }
 
 /** A transform may rename or hide a field that the schema knows. The schema then notices a senseless value in that field. */
-const probeAt = (path: Path): Unseen => ({ path, stored: [[null]] });
+const probeAt = (path: Path): Unseen => ({ path, stored: senseless });
 
 /**
  * Puts the unseen data back into a changed value. Leaves out each part that the schema knows, such as the former name of a field.
@@ -120,7 +124,7 @@ export async function withUnseen(
   const ignores = await alikeTo(changed, read);
   const kept: Unseen[] = [];
   const keep = async (parts: readonly Unseen[]): Promise<void> => {
-    const probes = parts.map((part) => (part.isAbsent ? probeAt(part.path) : part));
+    const probes = parts.map(({ path, probe }) => ({ path, stored: probe }));
     if ((await ignores(probes)) && (await ignores([...kept, ...parts]))) {
       for (const part of parts) kept.push(part);
     } else if (parts.length > 1) {

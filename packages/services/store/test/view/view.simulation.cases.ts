@@ -269,3 +269,18 @@ test("an update neither keeps nor misses the fields that a transform renames or 
     await t.throwsAsync(storeView(store, "", { schema: items }).update("a", append), { message: /1\.by/ });
   });
 });
+
+test("appending does not bring back the elements that a transform drops, unless it drops any unknown one", async (t) => {
+  const latest = z.array(z.number()).transform((all) => all.slice(-2));
+  const known = z.array(z.number().catch(0)).transform((all) => all.filter(Boolean));
+  await run(await members(4), async (store) => {
+    for (const [schema, before, after] of [
+      [latest, [1, 2, 3], [2, 3, 4]],
+      [known, [1, "new", 3], [1, "new", 3, 4]],
+    ]) {
+      await store.put("a", JSON.stringify(before));
+      await storeView(store, "", { schema }).update("a", (all) => [...all, 4]);
+      t.deepEqual(JSON.parse((await store.get("a")).value), after);
+    }
+  });
+});
