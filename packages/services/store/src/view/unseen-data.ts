@@ -89,12 +89,11 @@ function withParts(value: unknown, parts: readonly Unseen[]): unknown {
 /** Returns a test of whether the schema reads a value alike with some other parts. */
 async function alikeTo(value: unknown, read: Read): Promise<(parts: readonly Unseen[]) => Promise<boolean>> {
   const wanted = await read(value);
-  // A schema whose output varies, such as one with a random default, can only accept or refuse.
-  const varies = !isDeepStrictEqual(await read(value), wanted);
   return async (parts) => {
     try {
       const output = await read(withParts(value, parts));
-      return varies || isDeepStrictEqual(output, wanted);
+      // A schema whose output varies, such as one with the time as a default, can only accept or refuse.
+      return isDeepStrictEqual(output, wanted) || !isDeepStrictEqual(await read(value), wanted);
     } catch {
       return false;
     }

@@ -284,3 +284,15 @@ test("appending does not bring back the elements that a transform drops, unless 
     }
   });
 });
+
+test("an update keeps unknown fields while a default follows the time", async (t) => {
+  await run(await members(4), async (store) => {
+    for (let tickAt = 1; tickAt < 8; tickAt++) {
+      let reads = 0;
+      const schema = z.object({ n: z.number(), at: z.number().default(() => Number(++reads > tickAt)) });
+      await store.put("a", '{"n":0,"phone":"1"}');
+      await storeView(store, "", { schema }).update("a", () => ({ n: 1 }));
+      t.is((await store.get("a")).value, '{"n":1,"phone":"1"}');
+    }
+  });
+});
