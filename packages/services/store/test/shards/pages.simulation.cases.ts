@@ -4,8 +4,8 @@ import { run } from "../support/run.ts";
 import { members } from "../support/stores.ts";
 
 /** The second shard owns the keys from "m". */
-async function twoShards(options = {}) {
-  const world = await members(1, 3, { groups: 2, ...options });
+async function twoShards() {
+  const world = await members(1, 3, { groups: 2 });
   await run(world, (store) => store.put("x", "1"));
   await run(world, (store) => store.base.migrate(0, { from: "m", to: null }, 1));
   await world.runFor(1_000);
@@ -14,9 +14,10 @@ async function twoShards(options = {}) {
 
 test("an idle store answers a range after a migration without keys", async (t) => {
   await run(await twoShards(), async (store) => {
-    await store.delete("x");
+    // This value cannot migrate, so the empty range around "a" does.
+    await store.put("x", "x".repeat(600_000));
     await store.txn({ do: [{ get: "a" }, { get: "x" }] });
-    for (const keys of ["x", {}]) t.deepEqual((await store.range(keys)).entries, []);
+    t.deepEqual((await store.range("a")).entries, []);
   });
 });
 
