@@ -58,6 +58,8 @@ export abstract class BrokerMachine {
       return null;
     }
     state.advance(entry, position);
+    // The entry could deliver expired messages, or publish messages that the downtime then expires. Its node proposes it again.
+    if (state.downtime.isUnconfirmed(entry.node)) return null;
     const node = this.#senderOf(entry);
     for (const other of state.nodes.values())
       if (!other.isOver && other.expiresAt <= time) endNode(state, other);

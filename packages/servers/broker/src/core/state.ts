@@ -84,8 +84,13 @@ export class State {
     this.time = time;
     this.wall = Math.max(this.wall, wall);
     if (this.rules >= 2) this.wallOffset = Math.max(this.wallOffset, Math.floor(wall - time));
+    if (this.rules < 6) return;
+    const { totalMs } = this.downtime;
+    const isAlone = (): boolean =>
+      this.nodes.values().every(({ id, expiresAt }) => id === node || expiresAt <= time);
+    this.downtime.observe(node, wall, time, term, isAlone);
     // Timers are in log time, because an unused queue must not expire while its clients cannot connect.
-    if (this.rules >= 6 && this.downtime.observe(node, wall, time, term)) this.scheduleAll();
+    if (this.downtime.totalMs > totalMs) this.scheduleAll();
   }
 
   /** The log time at which the next queue timer, delayed message or MQTT session is due. */

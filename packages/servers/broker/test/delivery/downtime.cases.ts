@@ -134,3 +134,56 @@ test("an entry that is proposed again has the current time", async (t) => {
   await node.pass(250);
   t.true(node.proposals[0].entry.wall >= 7_000);
 });
+
+/** Three nodes have stopped for a minute, and a message has an hour to live. `write` returns whether its entry is applied. */
+function restarted() {
+  const client = start();
+  const { harness } = client;
+  client.publish("", "q", "kept", { expiration: "3600000" });
+  for (const node of ["b", "c"]) harness.apply([], node);
+  harness.term = 2;
+  const write = (node, aheadMs = 0, life = 2) => {
+    const wall = 1_000_000 + harness.time + 60_000 + aheadMs;
+    const entry = { node, life, number: 1, wall, operations: [] };
+    harness.machine.apply(entry, { index: 99, time: harness.time, term: 2 });
+    return harness.machine.hasApplied(entry);
+  };
+  return { client, harness, write };
+}
+
+test("a node that restarts with a clock that is days ahead expires only what the other clocks confirm", async (t) => {
+  for (const order of ["abc", "bac", "bca"]) {
+    const { client, harness, write } = restarted();
+    for (const node of order) {
+      write(node, node === "a" ? 259_200_000 : 0);
+      await restore(harness);
+    }
+    t.deepEqual([client.bodies("q"), harness.machine.state.expiryTime], [["kept"], 60_000], order);
+    t.false(write("a", 259_200_000));
+    harness.time += 10_001;
+    t.true(write("a", 259_200_000, 3));
+    t.deepEqual(client.bodies("q"), ["kept"]);
+  }
+});
+
+test("after a long downtime, the first node's entry waits for a second clock, or for the end of the other leases", (t) => {
+  for (const goOn of [({ write }) => write("b"), ({ harness }) => (harness.time += 10_000)]) {
+    const cluster = restarted();
+    t.false(cluster.write("a"));
+    goOn(cluster);
+    t.true(cluster.write("a"));
+    t.deepEqual(cluster.client.bodies("q"), ["kept"]);
+  }
+});
+
+test("a node proposes an entry that waits for a second clock again, after a pause", async (t) => {
+  const node = await HeldNode.start();
+  const client = await node.amqp();
+  node.applyForeign();
+  node.term = 2;
+  node.host.clock.wall = () => node.now + 60_000;
+  t.is(await client.ask([1, "basic.get", { queue: "q", noAck: true }]), "");
+  node.applyForeign();
+  await node.wait(250);
+  t.is(await client.ask(), "basic.get-empty");
+});

@@ -15,6 +15,7 @@ export const turn = () => new Promise(setImmediate);
 
 export class HeldNode {
   now = 0;
+  term;
   /** The proposals that the log has not answered. Each has `entry`, `bytes`, `apply`, `resolve` and `reject`. */
   proposals = [];
   leader = "a";
@@ -63,13 +64,16 @@ export class HeldNode {
     const propose = async (entry) => {
       if (entry.rules !== undefined && !this.acceptsRules) throw new Error("no majority");
       const bytes = machine.commands.encode(entry);
-      const apply = () =>
-        machine.apply(machine.commands.decode(bytes), { index: ++this.#index, time: this.now });
+      const apply = () => machine.apply(machine.commands.decode(bytes), this.#nextPosition());
       if (this.isQuick) return Promise.resolve().then(apply);
       return new Promise((resolve, reject) => this.proposals.push({ entry, bytes, apply, resolve, reject }));
     };
     const status = () => ({ leader: this.leader });
     return { propose, status, barrier: () => this.barrier(), async [Symbol.asyncDispose]() {} };
+  }
+
+  #nextPosition() {
+    return { index: ++this.#index, time: this.now, term: this.term };
   }
 
   get state() {
@@ -78,8 +82,8 @@ export class HeldNode {
 
   /** Applies an entry of node b. */
   applyForeign(...operations) {
-    const entry = { node: "b", life: 1, number: ++this.#foreign, wall: this.now, operations };
-    this.server.machine.apply(entry, { index: ++this.#index, time: this.now });
+    const entry = { node: "b", life: 1, number: ++this.#foreign, wall: this.host.clock.wall(), operations };
+    this.server.machine.apply(entry, this.#nextPosition());
   }
 
   /** Replaces the state by its own snapshot. */

@@ -14,6 +14,8 @@ const entrySize = { count: 4_096, bytes: 1_048_576 };
 /** Clients must pause while more than a window of operations waits, within these limits. */
 const waitingBytes = { min: 262_144, max: 33_554_432 };
 const retryMs = 50;
+/** How often an entry is proposed while it waits for another node to confirm a downtime. */
+const secondClockMs = 250;
 
 /** Incarnation numbers start at the host's epoch times this number. So they grow with each restart of the host. */
 const incarnationsMax = 2 ** 20;
@@ -137,7 +139,8 @@ export class Proposer {
           await this.#log.propose(rulesEntry(rulesFloor), { signal });
         // After a long wait for a leader, the time of the first attempt would let expired messages be delivered.
         await this.#log.propose({ ...entry, wall: clock.wall() }, { signal });
-        if (!this.#machine.hasApplied(entry)) await earlier;
+        if (this.#machine.hasApplied(entry)) break;
+        await (this.#machine.state.downtime.isUnconfirmed(node) ? sleep(clock, secondClockMs) : earlier);
       } catch (error) {
         if (error instanceof StoppedError) return;
         if (!signal.aborted) await sleep(clock, retryMs);
