@@ -3,6 +3,7 @@ import rhea, { type Message, type Typed } from "rhea";
 import { type Properties, readProperties, writeProperties } from "../amqp/properties.ts";
 import { FloatValue, shortened, type Table, type Value } from "../amqp/table.ts";
 import type { Content } from "../core/model.ts";
+import { isSame } from "../core/routing/headers.ts";
 import { isShort } from "./addresses.ts";
 import { isBody, type Section, sectionCode, sectionsOf, withField, withSections } from "./sections.ts";
 
@@ -14,9 +15,8 @@ const exactHeader = "x-amqp-1.0-exact";
 const convertedHeader = "x-original-content-type";
 const delivered = 2;
 const ttlMax = 0xffff_ffff;
-/** The annotations that the broker sets or changes. */
-const brokerAnnotations = /^x-(death|(first|last)-death-\w+|delay|delivery-count|stream-offset|problem)$/;
 
+type Pair = readonly [name: string, item: Typed];
 type Data = { readonly typecode?: number; readonly content: Buffer | readonly Buffer[] };
 
 /** Converts an AMQP 1.0 message, encoded in `bytes`, to the broker's format, which clients of both versions can read. */
@@ -100,7 +100,7 @@ function losesDetail({ code, content }: Section): boolean {
   return !pairsOf(content).every(([name, item]) => returns(name) && isPlain(item));
 }
 
-function pairsOf({ value: items }: Typed): readonly (readonly [name: string, item: Typed])[] {
+function pairsOf({ value: items }: Typed): readonly Pair[] {
   const all: readonly Typed[] = Array.isArray(items) ? items : [];
   return all.flatMap((item, at) => (at % 2 === 1 ? [[String(all[at - 1]!.value), item] as const] : []));
 }
@@ -150,8 +150,7 @@ export function toAmqp1(
   }
   const exact = exactOf(body, headers);
   const isAnnotations = ({ code }: Section): boolean => code === sectionCode.annotations;
-  for (const [name, item] of exact.filter(isAnnotations).flatMap(({ content }) => pairsOf(content))) {
-    if (brokerAnnotations.test(name) && name in annotations) continue;
+  for (const [name, item] of unchangedAnnotations(exact, headers)) {
     annotations[name] = item;
     delete own[name];
   }
@@ -178,6 +177,21 @@ export function toAmqp1(
   return withSections(
     encoded,
     exact.filter((section) => !isAnnotations(section)),
+  );
+}
+
+/** The preserved annotations, except those whose header the broker or a client of AMQP 0-9-1 has since changed or removed. */
+function unchangedAnnotations(exact: readonly Section[], headers: Table): readonly Pair[] {
+  const pairsIn = (wanted: number): readonly Pair[] =>
+    exact.flatMap(({ code, content }) => (code === wanted ? pairsOf(content) : []));
+  const annotations = pairsIn(sectionCode.annotations);
+  if (annotations.length === 0) return annotations;
+  const pairs = [...annotations, ...pairsIn(sectionCode.applicationProperties)];
+  const values = new Map(pairs.map(([name, item]) => [name, tableValue(rhea.types.unwrap(item, true))]));
+  // Encoding rounds dates, and cuts long names.
+  const original = readProperties(writeProperties({ headers: values })).headers!;
+  return annotations.filter(
+    ([name]) => !isShort(name) || (headers.has(name) && isSame(headers.get(name)!, original.get(name)!)),
   );
 }
 

@@ -239,3 +239,21 @@ test("a message that is republished with only its headers arrives without its fi
     ],
   );
 });
+
+test("a header that a client of AMQP 0-9-1 has changed or removed overrides the preserved annotation", (t) => {
+  const kept = { "x-at": new Date(1_234), "x-kind": 5, "x-map": { a: 1.5 }, "x-both": 1 };
+  const message_annotations = { ...kept, "x-tries": 0, "x-lock": 1 };
+  const { properties, body } = stored(
+    rhea.message.encode({ message_annotations, application_properties: { "x-both": 2 }, body: "b" }),
+  );
+  const headers = new Map(readProperties(properties).headers).set("x-tries", 1);
+  headers.delete("x-lock");
+  const about = { exchange: "", key: "q", returns: 0 };
+  const bytes = toAmqp1({ properties: writeProperties({ headers }), body }, about);
+  t.deepEqual(rhea.message.decode(bytes).message_annotations, {
+    ...kept,
+    "x-tries": 1,
+    "x-exchange": "",
+    "x-routing-key": "q",
+  });
+});
