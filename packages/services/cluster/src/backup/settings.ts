@@ -249,7 +249,7 @@ export function branchOf(branch: number | string | undefined): number | undefine
   if (branch === undefined) return undefined;
   if (/^0*[1-9]\d{0,5}$/.test(String(branch))) return Number(branch);
   throw new ClusterOptionError(
-    `The branch to restore (COTERIE_RESTORE_BRANCH) must be a number that "coterie list-backup" shows, not ${branch}.`,
+    `The branch to restore (COTERIE_RESTORE_BRANCH) must be a number that "npx @coterie/server list-backup" shows, not ${branch}.`,
   );
 }
 

@@ -72,7 +72,7 @@ async function add(
   }
   if (creator?.name === anonymous.name && !scopes.includes(allScope))
     throw new ClusterOptionError(
-      'After the first token, this program needs a token too, or it could not manage tokens any more. So first create one with the scope all: "coterie tokens create admin --scope all".',
+      'After the first token, this program needs a token too, or it could not manage tokens any more. So first create one with the scope all: "npx @coterie/server tokens create admin --scope all".',
     );
   const createdAt = Math.floor(keeper.host.clock.wall());
   const latest = creator?.expiresAt ?? null;

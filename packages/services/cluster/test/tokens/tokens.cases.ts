@@ -119,7 +119,7 @@ test("a client creates only tokens within its own rights and lifetime", async (t
   const nodes = await alone();
   const anonymous = await asClient(nodes);
   await t.throwsAsync(anonymous.create({ scopes: ["store:read"] }), {
-    message: /first create one with the scope all/,
+    message: /first create one with the scope all: "npx @coterie\/server tokens/,
   });
   const admin = await asClient(nodes, (await anonymous.create({ name: "admin", scopes: ["all"] })).token);
   const own = await admin.create({
