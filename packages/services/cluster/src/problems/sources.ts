@@ -1,4 +1,5 @@
 import type { Clock } from "@coterie/host";
+import { pausedKey, resumeAdvice } from "@coterie/objects/internal";
 import type { Views } from "@coterie/objects/internal/remote";
 import type { Queues } from "@coterie/queue";
 import { type ListedProblem, listedWork } from "@coterie/server-shell/internal";
@@ -68,6 +69,15 @@ export function problemSources({
       name: "runs",
       read: async (deadline) => ofTypes(await inspector.health(deadline.rest())),
       latest: () => ofTypes(inspector.lastHealth),
+    },
+    {
+      name: "alarms",
+      async read(deadline) {
+        const store = services.get<Store>("store");
+        if (!(await store?.get(pausedKey, { ...deadline.rest(), consistency: "stale" }))) return [];
+        const text = `A restore has paused all alarms and workflows. To resume them, ${resumeAdvice}`;
+        return [{ kind: "paused", about: "service", name: "store", text, isMinor: true }];
+      },
     },
     {
       name: "slots",

@@ -191,8 +191,11 @@ for (const how of ["paused", "paused, with a client", "another name", "a file wi
     t.deepEqual([done, await tokensOf(site, "b")], [[], isCopy ? [] : ["web"]]);
     t.regex(site.nodes.warnings.join(), /delete the store's key \$objects\/paused/);
     await site.nodes.ask("b", async (node) => {
+      const listed = async () => (await node.inspector.problems()).map(({ text }) => text).join();
       await (await node.tasks()).resume("mail");
+      t.regex(await listed(), /delete the store's key \$objects\/paused/);
       await (await node.store()).delete("$objects/paused");
+      t.notRegex(await listed(), /paused/);
     });
     await site.world.runFor(4_000);
     t.deepEqual(done.sort(), all);
