@@ -4,6 +4,7 @@ import type { TokenTable } from "../../core/token-table.ts";
 import { ClusterBackupError } from "../../errors.ts";
 import { type Archive, foreignSegment } from "../format/archive.ts";
 import { type Branch, openBranches, openRecent, type Route, routesTo } from "../format/branches.ts";
+import { WrongKeyError } from "../format/encryption.ts";
 import type { Base, BranchStart, Link } from "../format/layout.ts";
 import type { Segment } from "../format/segment.ts";
 import { timeText } from "../format/times.ts";
@@ -109,7 +110,12 @@ export async function* findPaths(root: Archive, request: PathRequest): AsyncIter
     if (isPartial) [branches, isPartial] = [await openBranches(root, { opened: branches }), false];
     else point = await pointBefore(branches, branch, Math.max(branch.holeUpTo(number), header.run.first));
   }
-  throw damage()[0] ?? noBase(root);
+  const [cause] = damage();
+  if (!cause || cause instanceof WrongKeyError) throw cause ?? noBase(root);
+  throw new ClusterBackupError(
+    `${cause.message} Neither the requested point nor an earlier one can be restored. Put an intact copy of the object back, or restore another backup.`,
+    { cause },
+  );
 }
 
 /** Warns of the branches that the operator may have meant instead. */

@@ -39,7 +39,7 @@ const usualGapMs = 500;
 
 export const noBase = ({ url }: Archive): Error =>
   new ClusterBackupError(
-    `${url} has no complete backup. Either the URL is wrong, or the cluster has not finished its first upload.`,
+    `${url} has no complete backup. Check the URL, and whether the cluster has finished its first upload. If objects were deleted from bases/, put them back, or restore another backup.`,
   );
 
 /** The last point before a segment, in its branch or in the data from which that began. */

@@ -21,6 +21,23 @@ const revoke = (site: Site, name: string, id = "a") =>
 const tokensOf = (site: Site, id: string) =>
   site.nodes.ask(id, async ({ tokens }) => (await tokens.list()).map(({ name }) => name));
 
+for (const kind of ["parts/", "bases/"])
+  test(`a restore that lacks the only object in ${kind} says what to do, and goes on once it is back`, async (t) => {
+    const { site } = await running();
+    await site.write("a", "second");
+    site.world.crash("a");
+    const [name] = site.bucket.names(kind);
+    const bytes = site.bucket.objects.get(name);
+    site.bucket.objects.delete(name);
+    await t.throwsAsync(site.restore("b"), {
+      code: "CLUSTER_BACKUP",
+      message: /put .* back.*, or restore another backup/i,
+    });
+    site.bucket.objects.set(name, bytes);
+    await site.restore("b");
+    t.is(await site.nodes.ask("b", greeting), "second");
+  });
+
 test("auto stops at a missing object, and the named time restores into the same folder", async (t) => {
   const { site } = await running();
   await site.write("a", "second");
