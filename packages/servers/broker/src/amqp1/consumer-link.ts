@@ -23,7 +23,7 @@ function defaultOutcomeOf({ source }: Sender): Outcome {
 /**
  * A link on which a client consumes messages. The link's prefetch count is the number of unacknowledged messages plus the
  * client's remaining credit. While the prefetch count is 0, the link has no consumer, so that other clients get the messages.
- * A stream's consumer stays, because it would lose its offset. It gets one message ahead, which waits here for credit.
+ * A consumer stays if its end would have other effects. It gets one message ahead, which waits here for credit.
  */
 export class ConsumerLink implements Link {
   readonly link: Sender;
@@ -37,7 +37,7 @@ export class ConsumerLink implements Link {
   #isStream = false;
   /** Why the link is refused unless its queue is a stream. It takes no message until that is known. */
   #needsStream: string | undefined;
-  /** Messages of a stream that wait for credit. */
+  /** Messages that wait for credit. */
   readonly #ahead: (readonly [tag: number, message: Buffer])[] = [];
   #credit = 0;
   #limit = 0;
@@ -126,11 +126,20 @@ export class ConsumerLink implements Link {
     for (let i = 0; i < this.#draining; i++) this.#connection.call(this.#channel, "basic.qos", prefetch);
   }
 
+  /** Whether the end of the consumer would lose its offset or its turn, or delete its queue. */
+  get #stays(): boolean {
+    if (this.#isStream) return true;
+    const queue = this.#limit > 0 ? this.#connection.topology.vhost?.queues.get(this.#queue) : undefined;
+    if (queue === undefined) return false;
+    const { singleActive, expiresMs } = queue.settings;
+    return queue.flags.autoDelete || singleActive || Number.isFinite(expiresMs);
+  }
+
   /** Updates the prefetch count. `ends`: the methods that cause the update, which go into the same log entry. */
   #updatePrefetch(...ends: readonly Call[]): void {
     if (this.#queue === "" || this.#queue === replyTo) return;
     if (this.#needsStream !== undefined && !this.#isStream) return;
-    const limit = Math.min(heldMax, Math.max(this.#credit + this.#unsettled.size, this.#isStream ? 1 : 0));
+    const limit = Math.min(heldMax, Math.max(this.#credit + this.#unsettled.size, this.#stays ? 1 : 0));
     const calls: Call[] = [];
     if (limit > 0 && limit !== this.#limit)
       calls.push(["basic.qos", { size: 0, count: limit, global: true }]);
@@ -161,8 +170,8 @@ export class ConsumerLink implements Link {
     if (this.#isStream && !this.#filters.matches(message))
       return this.#connection.call(this.#channel, "basic.ack", { tag, multiple: false });
     // Direct replies have no queue to wait in. As in RabbitMQ, they are dropped if the client has no credit.
-    if (this.#credit > 0 || !(this.#isStream || this.#queue === replyTo)) this.#transfer(tag, message);
-    else if (this.#isStream) this.#ahead.push([tag, message]);
+    if (this.#credit > 0 || !(this.#stays || this.#queue === replyTo)) this.#transfer(tag, message);
+    else if (this.#stays) this.#ahead.push([tag, message]);
   }
 
   #transfer(tag: number, message: Buffer): void {

@@ -304,3 +304,37 @@ test("a receiver that settles second gets each outcome confirmed, and a direct r
   await node.run(senders[1].send({ body: "reply" }));
   t.deepEqual(bodies, ["early 0", "settled", "reply"]);
 });
+
+for (const [what, source, own] of [
+  ["an exchange's receiver", { address: "/exchanges/amq.topic/a" }],
+  ["a dynamic receiver", { dynamic: true }],
+  ["an auto-delete queue", { address: "own" }, { autoDelete: true }],
+  ["an expiring queue", { address: "own" }, { arguments: table({ "x-expires": 1_000 }) }],
+  [
+    "a single active consumer",
+    { address: "own" },
+    { arguments: table({ "x-single-active-consumer": true }) },
+  ],
+])
+  test(`a link that runs out of credit misses no message: ${what}`, async (t) => {
+    const { node, client, conditions } = await connect();
+    if (own) await (await node.amqp()).ask([1, "queue.declare", { ...declare, queue: "own", ...own }]);
+    const receiver = client.open_receiver({ source, credit_window: 0 });
+    const bodies = [];
+    receiver.on("message", ({ message }) => bodies.push(message.body));
+    await node.run(receiver.add_credit(1));
+    if (what.includes("single")) await node.run(client.open_receiver("own"));
+    const sender = client.open_sender(receiver.source.address);
+    await node.settle();
+    for (const body of ["a", "b", "c"]) await node.run(sender.send({ body }));
+    await node.wait(5_000);
+    t.deepEqual(bodies, ["a"]);
+    for (let i = 0; i < 2; i++) await node.run(receiver.add_credit(1));
+    t.deepEqual([bodies, conditions], [["a", "b", "c"], []]);
+    await node.run(receiver.close());
+    if (!own?.arguments)
+      t.deepEqual(
+        node.server.queues().map(({ name }) => name),
+        own ? ["q"] : [],
+      );
+  });
