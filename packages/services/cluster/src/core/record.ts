@@ -13,6 +13,8 @@ import {
 } from "./token-table.ts";
 
 interface Jump {
+  /** The history that began with an adoption. All its nodes ask for the jump, and the first counts. */
+  readonly history?: string;
   readonly to: number;
   readonly done: readonly string[];
 }
@@ -49,7 +51,7 @@ export type RecordCommand =
   | { readonly type: "leave"; readonly node: NodeId; readonly epoch: number }
   /** Adds writers of the continuous backup. */
   | ({ readonly type: "backup"; readonly writers: readonly string[] } & BackupRights)
-  | { readonly type: "jump"; readonly to: number }
+  | { readonly type: "jump"; readonly to: number; readonly history?: string }
   | { readonly type: "jumped"; readonly group: string; readonly version?: number }
   | TokenCommand;
 
@@ -115,8 +117,11 @@ export function clusterRecord(
         const earlier = record.backup?.writers?.filter((id) => !writers.includes(id)) ?? [];
         record.backup = { ...record.backup, ...more, writers: [...earlier, ...writers].slice(-writersMax) };
       } else if (command.type === "place") record.sharding &&= { ...record.sharding, nodes: command.nodes };
-      else if (command.type === "jump") record.jump = { to: command.to, done: [] };
-      else if (command.type === "jumped")
+      else if (command.type === "jump") {
+        const { to, history } = command;
+        if (history === undefined) record.jump = { to, done: [] };
+        else if (history !== record.jump?.history) record.jump = { to, done: [], history };
+      } else if (command.type === "jumped")
         record.jump &&= { ...record.jump, done: [...new Set([...record.jump.done, command.group])] };
       else if (command.type !== "leave") {
         const { type, release } = command as { readonly type: string; readonly release?: string };

@@ -13,6 +13,7 @@ import { checkOpening } from "../services/options.ts";
 import { patienceMs, warnOfNoLeader } from "./founding/first-start.ts";
 import type { Origin } from "./founding/origin.ts";
 import type { NodeLife } from "./node-life.ts";
+import { noteAdoption } from "./open-record.ts";
 import type { Founding, OpenServices } from "./open-services.ts";
 import type { QuotaKeeper } from "./quota/quota-keeper.ts";
 
@@ -78,6 +79,7 @@ export class UsedServices {
         if (tries % 6 === 0) warnOfNoLeader(host, membership, record);
       }
     }
+    await noteAdoption(host, record, signal);
     await this.update();
     demandKnownServices(this.record, this.#parts.serviceList);
     if (!this.hasJoined) await origin.join(this.#mark, this.names);

@@ -199,7 +199,7 @@ export function keysPanel(cluster: ConsoleCluster): Panel {
       };
       // With several shards, revisions are not consecutive.
       if ("store_revision_1" in metrics) return [keys];
-      return [keys, { label: "Changes of keys", value: store.revision, isTotal: true }];
+      return [keys, { label: "Revision of keys", value: store.revision, isTotal: true }];
     },
   };
 }

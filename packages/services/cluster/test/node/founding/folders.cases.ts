@@ -90,6 +90,32 @@ test("folders: copies of all folders wait, name the command adopt, and go on aft
   await t.notThrowsAsync(nodes.ask("c", (cluster) => hold(cluster, "new")));
 });
 
+for (const ids of [founders, ["a"]])
+  test(`folders: copies of all ${ids.length} folders reuse no revision, and refuse a watch from a lost one`, async (t) => {
+    const nodes = new Nodes("lost revisions", ids);
+    for (const id of ids) await nodes.start(id, { founders: ids, seeds: ids.map(addressOf) });
+    // The numbers follow the time since 2026, and a world begins in 2020.
+    for (const id of ids) nodes.world.jump(id, 7 * 365 * 86_400_000);
+    await nodes.up(...ids);
+    await nodes.ask("a", put("kept"));
+    const copies = copiesOf(nodes, ids);
+    let lost = await nodes.ask("a", put("lost"));
+    for (const _ of ["first", "second"]) {
+      restore(nodes, copies);
+      if (ids.length > 1) adopt(nodes, ids);
+      t.true(await nodes.up(...ids));
+      const revision = await nodes.ask("a", put("new"));
+      t.true(revision > lost);
+      const watch = async (cluster) =>
+        (await cluster.store())
+          .watch("greeting", { from: lost + 1 })
+          [Symbol.asyncIterator]()
+          .next();
+      await t.throwsAsync(nodes.ask("a", watch), { code: "STORE_COMPACTED" });
+      lost = revision;
+    }
+  });
+
 test("folders: adopted copies begin a service that was only in their record", async (t) => {
   for (const ids of [founders, ["a"]]) {
     const nodes = new Nodes("only listed", ids);
