@@ -1,6 +1,7 @@
 version: v2
 modules:
   - path: foundation/log-engine/proto
+  - path: foundation/replication/proto
   - path: teaching/bft/proto
   - path: protocols/paxos/proto
   - path: protocols/raft/proto

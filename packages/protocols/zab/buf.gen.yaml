@@ -5,7 +5,7 @@ plugins:
     out: src/gen
     opt:
       - Mlog.proto=@coterie/log-engine
-      - Mleader.proto=@coterie/raft/internal/leader
+      - Mleader.proto=@coterie/replication
       - esModuleInterop=true
       - importSuffix=.ts
       - forceLong=number

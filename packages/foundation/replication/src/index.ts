@@ -1,4 +1,4 @@
-// The behavior of leaders and followers, for protocols with a different leader election: Multi-Paxos and Zab.
+// The behavior of leaders and followers, to which Raft, Multi-Paxos and Zab each add an election.
 export type { ConsensusProtocol } from "./consensus-protocol.ts";
 export { leaderIsAlive, restartElectionTimer } from "./core/election/election-timeout.ts";
 export { giveWay } from "./core/election/suspicion.ts";

@@ -1,4 +1,4 @@
-import { foldersSuite, type OperatedSuite } from "@coterie/raft/test/contract";
+import { foldersSuite, type OperatedSuite } from "@coterie/consensus-suites";
 import { operated } from "./paxos-histories.suite.ts";
 
 /** Multi-Paxos with folders that are emptied and restored. */

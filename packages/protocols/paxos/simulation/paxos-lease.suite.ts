@@ -1,4 +1,4 @@
-import { type Call, leaseSuite, type RegistersMember } from "@coterie/raft/test/contract";
+import { type Call, leaseSuite, type RegistersMember } from "@coterie/consensus-suites";
 import type { Suite } from "@coterie/simulation";
 import { tried } from "./paxos.suite.ts";
 

@@ -1,4 +1,4 @@
-import { networksSuite, type RegistersMember } from "@coterie/raft/test/contract";
+import { networksSuite, type RegistersMember } from "@coterie/consensus-suites";
 import type { RegisterCall, Suite } from "@coterie/simulation";
 import { tried } from "./paxos.suite.ts";
 

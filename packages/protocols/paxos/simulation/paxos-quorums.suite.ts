@@ -1,4 +1,4 @@
-import { type QuorumsCall, quorumsSuite, type RegistersMember } from "@coterie/raft/test/contract";
+import { type QuorumsCall, quorumsSuite, type RegistersMember } from "@coterie/consensus-suites";
 import type { Suite } from "@coterie/simulation";
 import { tried } from "./paxos.suite.ts";
 

@@ -24,7 +24,7 @@ export const planted: readonly PlantedBug[] = [
   bug(
     "promise-not-recovered",
     "forgets its promise in a restart",
-    "../../raft/src/core/replication-state.ts",
+    "../../../foundation/replication/src/core/replication-state.ts",
     { find: "{ term, vote: vote || null }", replace: "{ term, vote: null }" },
     60,
     "paxos-elections",
@@ -32,7 +32,7 @@ export const planted: readonly PlantedBug[] = [
   bug(
     "log-before-sync",
     "acknowledges entries before they are durable",
-    "../../raft/src/core/member-state.ts",
+    "../../../foundation/replication/src/core/member-state.ts",
     { find: "if (index <= this.persistence.stable) return", replace: "return" },
     60,
     "paxos-elections",
@@ -40,7 +40,7 @@ export const planted: readonly PlantedBug[] = [
   bug(
     "survey-without-ends",
     "reads without a leader although other members have longer logs",
-    "../../raft/src/core/reads/quorum-reads.ts",
+    "../../../foundation/replication/src/core/reads/quorum-reads.ts",
     { find: ".filter(([, end]) => end.index <= commit)", replace: "" },
     60,
     "paxos",
@@ -48,7 +48,7 @@ export const planted: readonly PlantedBug[] = [
   bug(
     "late-transfer-honoured",
     "lets the successor of an abandoned transfer pass the next leader's lease",
-    "../../raft/src/core/election/leadership-transfer.ts",
+    "../../../foundation/replication/src/core/election/leadership-transfer.ts",
     { find: "return !isLate ? body :", replace: "return true ? body :" },
     200,
     "paxos-handovers",

@@ -1,6 +1,6 @@
 import { isNodeId, type NodeId } from "@coterie/host";
 import { type Chosen, chooseOptions, type OptionTable } from "@coterie/node-kit";
-import type { ConsensusGroupsOptions, ConsensusOptions } from "@coterie/raft/internal/leader";
+import type { ConsensusGroupsOptions, ConsensusOptions } from "@coterie/replication";
 import { type ByteCodec, values } from "@coterie/state-machine";
 import { type Quorums, quorumsOf } from "./core/quorums.ts";
 import { OptionError } from "./errors.ts";

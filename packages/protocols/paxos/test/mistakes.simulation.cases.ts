@@ -1,4 +1,4 @@
-import { all, scene } from "@coterie/raft/test/beginning";
+import { all, scene } from "@coterie/consensus-suites/test/beginning";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { createPaxos, createSynod, OptionError } from "../src/index.ts";

@@ -1,5 +1,5 @@
 import { setImmediate } from "node:timers/promises";
-import { rareSituations } from "@coterie/raft/test/search/member-walks";
+import { rareSituations } from "@coterie/consensus-suites/test/search/member-walks";
 import { depth, isShort, slowUnless } from "@coterie/test-support";
 import { search } from "@coterie/test-support/search/search";
 import { walk } from "@coterie/test-support/search/walk";

@@ -4,7 +4,7 @@ import "./log/crash-points.simulation.cases.ts";
 import "./slow-links.simulation.cases.ts";
 import "./log/overload.simulation.cases.ts";
 import "./mistakes.simulation.cases.ts";
-import { testFolderWorlds } from "@coterie/raft/test/folder-worlds";
+import { testFolderWorlds } from "@coterie/consensus-suites/test/folder-worlds";
 import { operated } from "../simulation/paxos-histories.suite.ts";
 
 testFolderWorlds(operated);

@@ -4,7 +4,7 @@ import { type Answer, type Figures, load, type Order, serve, type Usage } from "
 import { createHost } from "@coterie/host";
 import { bytes, type StateMachine } from "@coterie/state-machine";
 import { createRpc, type Method } from "@coterie/transport";
-import { Proposal } from "../src/gen/leader.ts";
+import { Proposal } from "@coterie/replication";
 import type { createRaft, Raft } from "../src/index.ts";
 
 const { open } = (await import(process.argv[2]!)) as { readonly open: typeof createRaft };

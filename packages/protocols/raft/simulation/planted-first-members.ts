@@ -6,7 +6,7 @@ export const firstMembers: readonly PlantedBug[] = [
   bug(
     "votes-for-strangers",
     "votes for candidates with other first members",
-    "core/leader-core.ts",
+    "../../../foundation/replication/src/core/leader-core.ts",
     {
       find: ": isFromAnotherGroup(s, from, message, there, isLeader);",
       replace: ": body.$case !== 'voteRequest' && isFromAnotherGroup(s, from, message, there, isLeader);",
@@ -17,7 +17,7 @@ export const firstMembers: readonly PlantedBug[] = [
   bug(
     "follows-strangers",
     "follows leaders with other first members",
-    "core/leader-core.ts",
+    "../../../foundation/replication/src/core/leader-core.ts",
     {
       find: ": isFromAnotherGroup(s, from, message, there, isLeader);",
       replace: ": !isLeader && isFromAnotherGroup(s, from, message, there, isLeader);",

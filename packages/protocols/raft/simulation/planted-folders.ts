@@ -8,7 +8,7 @@ const marks: readonly PlantedBug[] = [
   bug(
     "any-mark-counts",
     "counts the acknowledgements of any folder of a voter",
-    "core/folders/counting.ts",
+    "../../../foundation/replication/src/core/folders/counting.ts",
     {
       find: "members.counts(voter, folderOf(s, voter), isOutgoing) ? reached(voter) : 0",
       replace: "reached(voter)",
@@ -19,7 +19,7 @@ const marks: readonly PlantedBug[] = [
   bug(
     "any-mark-votes",
     "counts the vote of any folder of a voter",
-    "core/folders/counting.ts",
+    "../../../foundation/replication/src/core/folders/counting.ts",
     { find: "isFor && members.counts(id, folderOf(s, id), isOutgoing)", replace: "isFor" },
     20,
     "raft-folders",
@@ -27,7 +27,7 @@ const marks: readonly PlantedBug[] = [
   bug(
     "copy-keeps-its-mark",
     "votes and counts with a restored folder, as if nothing were missing",
-    "core/folders/folder-state.ts",
+    "../../../foundation/replication/src/core/folders/folder-state.ts",
     {
       find: "if (found.restoredAt === restoredAt) return found;",
       replace: "if (found.restoredAt === restoredAt || !isAdopted) return found;",
@@ -38,7 +38,7 @@ const marks: readonly PlantedBug[] = [
   bug(
     "one-entry-swaps-a-mark",
     "gives a new folder its vote without a joint configuration",
-    "core/folders/renewal.ts",
+    "../../../foundation/replication/src/core/folders/renewal.ts",
     { find: "    outgoing,\n    outgoingCommitQuorum,\n", replace: "" },
     20,
     "raft-folders",
@@ -46,7 +46,7 @@ const marks: readonly PlantedBug[] = [
   bug(
     "progress-outlives-a-folder",
     "counts what a former folder has acknowledged for the new one",
-    "core/folders/renewal.ts",
+    "../../../foundation/replication/src/core/folders/renewal.ts",
     { find: "if (known !== undefined && s.progress.has(from)) resetProgress(s, from);", replace: "" },
     20,
     "raft-folders",
@@ -54,7 +54,7 @@ const marks: readonly PlantedBug[] = [
   bug(
     "ready-before-its-vote",
     "reports an emptied voter as ready before its vote is committed",
-    "core/folders/own-folder.ts",
+    "../../../foundation/replication/src/core/folders/own-folder.ts",
     {
       find: " || commit === 0 || members.index > commit || members.voters.length === 0) return;",
       replace: " || commit === 0) return;",
@@ -69,7 +69,7 @@ const beginnings: readonly PlantedBug[] = [
   bug(
     "majority-founds",
     "lets a majority of empty folders begin a history",
-    "core/folders/founding.ts",
+    "../../../foundation/replication/src/core/folders/founding.ts",
     {
       find: "if (options.needsAllFounders === false) beginWithMajority(",
       replace: "if (true) beginWithMajority(",
@@ -80,7 +80,7 @@ const beginnings: readonly PlantedBug[] = [
   bug(
     "no-seal",
     "campaigns before all voters have stored the charter",
-    "core/folders/founding.ts",
+    "../../../foundation/replication/src/core/folders/founding.ts",
     { find: "unpromised(s, charter).length > 0 || ", replace: "" },
     100,
     "raft-histories",
@@ -88,7 +88,7 @@ const beginnings: readonly PlantedBug[] = [
   bug(
     "peers-not-asked",
     "begins a history although a peer has the group",
-    "core/folders/founding.ts",
+    "../../../foundation/replication/src/core/folders/founding.ts",
     { find: 'return rollCalls.peers === "agreed";', replace: "return true;" },
     40,
     "raft-histories",
@@ -96,7 +96,7 @@ const beginnings: readonly PlantedBug[] = [
   bug(
     "any-adopted-log-wins",
     "continues the adopted log of the lowest id instead of the latest one",
-    "core/folders/adoption.ts",
+    "../../../foundation/replication/src/core/folders/adoption.ts",
     { find: "lead > 0 || (lead === 0 && id < s.id) ?", replace: "id < s.id ?" },
     40,
     "raft-histories",
@@ -104,7 +104,7 @@ const beginnings: readonly PlantedBug[] = [
   bug(
     "copy-counts-as-adopted",
     "begins a history from copies that the operator has not adopted",
-    "core/folders/folder-state.ts",
+    "../../../foundation/replication/src/core/folders/folder-state.ts",
     { find: "isAdopted: hasEntries && isAdopted }", replace: "isAdopted: hasEntries }" },
     20,
     "raft-histories",
@@ -112,7 +112,7 @@ const beginnings: readonly PlantedBug[] = [
   bug(
     "adopted-term-repeated",
     "continues with the next term after an adoption",
-    "core/folders/adoption.ts",
+    "../../../foundation/replication/src/core/folders/adoption.ts",
     { find: "random.between(2 ** 14, 2 ** 15)", replace: "1" },
     20,
     "raft-histories",

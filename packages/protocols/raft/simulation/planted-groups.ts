@@ -6,7 +6,7 @@ export const groups: readonly PlantedBug[] = [
   bug(
     "rests-while-behind",
     "goes quiet although a follower lacks an entry, and tells it to go quiet too",
-    "core/heartbeats.ts",
+    "../../../foundation/replication/src/core/heartbeats.ts",
     { find: 'return state === "replicate" && match === log.lastIndex;', replace: "return true;" },
     200,
     "raft-groups",
@@ -14,7 +14,7 @@ export const groups: readonly PlantedBug[] = [
   bug(
     "rests-for-the-dead",
     "does not wake a quiet group when its leader's process has failed",
-    "core/quiescence.ts",
+    "../../../foundation/replication/src/core/quiescence.ts",
     {
       find: "} else if (!isAlive && (s.leader === id ||",
       replace: "} else if (isAlive && (s.leader === id ||",

@@ -8,7 +8,7 @@ export const histories: readonly PlantedBug[] = [
   bug(
     "histories-merged",
     "lets a copy from another history follow the group",
-    "core/membership/disagreement.ts",
+    "../../../foundation/replication/src/core/membership/disagreement.ts",
     { find: "hasOtherGroupId(s, groupId) || ", replace: "" },
     60,
     suite,
@@ -30,7 +30,7 @@ export const histories: readonly PlantedBug[] = [
   bug(
     "campaigns-despite-its-promise",
     "lets `campaign` begin an election while a lease relies on this member",
-    "core/leader-core.ts",
+    "../../../foundation/replication/src/core/leader-core.ts",
     { find: "s.wantsToCampaign = now < promiseEnd(s);", replace: "s.wantsToCampaign = false;" },
     200,
     "raft-handovers",

@@ -17,7 +17,7 @@ export const quorums: readonly PlantedBug[] = [
   bug(
     "other-quorum-in-one-step",
     "changes the commit quorum without a joint configuration",
-    "core/membership/membership-changes.ts",
+    "../../../foundation/replication/src/core/membership/membership-changes.ts",
     {
       find: "difference === 0 ? before.commitQuorum === commitQuorum : ",
       replace: "difference === 0 ? true : ",
@@ -28,7 +28,7 @@ export const quorums: readonly PlantedBug[] = [
   bug(
     "learners-promoted-in-one-step",
     "promotes several learners at once without a joint configuration",
-    "core/membership/membership-changes.ts",
+    "../../../foundation/replication/src/core/membership/membership-changes.ts",
     {
       find: "const difference = differenceOf(before.voters, voters);",
       replace: `const keepsVoters = before.voters.every((id) => voters.some((voter) => voter.id === id));
@@ -41,7 +41,7 @@ export const quorums: readonly PlantedBug[] = [
   bug(
     "change-before-the-first-commit",
     "changes the members before it has committed an entry of its term",
-    "core/membership/membership-changes.ts",
+    "../../../foundation/replication/src/core/membership/membership-changes.ts",
     {
       find: 's.members.index > s.commit || s.commit < s.termStart) return "in-progress";',
       replace: 's.members.index > s.commit) return "in-progress";',

@@ -6,7 +6,7 @@ export const roles: readonly PlantedBug[] = [
   bug(
     "witness-leads",
     "lets a witness begin elections, and win them",
-    "core/leadership.ts",
+    "../../../foundation/replication/src/core/leadership.ts",
     {
       find: "s.options.isWitness || s.members.isWitness(s.id) || ",
       replace: "",
@@ -17,7 +17,7 @@ export const roles: readonly PlantedBug[] = [
   bug(
     "withheld-from-all",
     "withholds commands from full members as well",
-    "core/replication/replication.ts",
+    "../../../foundation/replication/src/core/replication/replication.ts",
     {
       find: "const entries = s.members.isWitness(peer) ? held.map(withheld) : held;",
       replace: "const entries = s.members.witness !== null ? held.map(withheld) : held;",
@@ -28,7 +28,7 @@ export const roles: readonly PlantedBug[] = [
   bug(
     "low-priority-never-goes",
     "never lets members of lower priority campaign",
-    "core/election/election-timeout.ts",
+    "../../../foundation/replication/src/core/election/election-timeout.ts",
     {
       find: "Math.min(s.members.prioritiesAbove(s.id) + turnsBefore(s), 2) / 2;",
       replace: "s.members.prioritiesAbove(s.id) * 1_000;",
@@ -39,7 +39,7 @@ export const roles: readonly PlantedBug[] = [
   bug(
     "stale-before-applied",
     "considers its state current before the entries are applied",
-    "core/reads/freshness.ts",
+    "../../../foundation/replication/src/core/reads/freshness.ts",
     {
       find: "    const fact = this.#facts[0];\n    return fact !== undefined && fact.index <= applied ? fact.at",
       replace: "    const fact = this.#facts.at(-1);\n    return fact !== undefined ? fact.at",
@@ -58,7 +58,7 @@ export const rolesNotFoundYet: readonly PlantedBug[] = [
   bug(
     "stale-by-any-member",
     "trusts a leader's commit index before a quorum has confirmed the leader",
-    "core/reads/freshness.ts",
+    "../../../foundation/replication/src/core/reads/freshness.ts",
     { find: "round: reads.round + 1 }", replace: "round: 0 }" },
     300,
     "raft-stale",
@@ -66,7 +66,7 @@ export const rolesNotFoundYet: readonly PlantedBug[] = [
   bug(
     "forgetting-ends-loyalty",
     "lets a follower that forgets its leader vote at once, in spite of the leader's lease",
-    "core/leadership.ts",
+    "../../../foundation/replication/src/core/leadership.ts",
     {
       find: "  if (!s.options.leaseReads) s.leaderContact = Number.NEGATIVE_INFINITY;\n",
       replace: "  s.leaderContact = Number.NEGATIVE_INFINITY;\n",
@@ -77,7 +77,7 @@ export const rolesNotFoundYet: readonly PlantedBug[] = [
   bug(
     "hint-ends-promise",
     "lets a follower act on a hint at once, in spite of the leader's lease",
-    "core/election/suspicion.ts",
+    "../../../foundation/replication/src/core/election/suspicion.ts",
     { find: "if (round > freeRound && s.options.leaseReads)", replace: "if (false)" },
     2_000,
     "raft-lease",

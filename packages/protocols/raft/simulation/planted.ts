@@ -14,7 +14,7 @@ const votes: readonly PlantedBug[] = [
   bug(
     "vote-twice",
     "grants a vote to everyone who asks in a term",
-    "core/election/election.ts",
+    "core/election.ts",
     {
       find: "hasVotedFor(s, from) ||",
       replace: "true ||",
@@ -25,7 +25,7 @@ const votes: readonly PlantedBug[] = [
   bug(
     "vote-forgotten",
     "does not persist term and vote",
-    "core/member-state.ts",
+    "../../../foundation/replication/src/core/member-state.ts",
     {
       find: "this.askerMark : undefined;\n    this.persistence.stateChanged();",
       replace: "this.askerMark : undefined;",
@@ -36,7 +36,7 @@ const votes: readonly PlantedBug[] = [
   bug(
     "vote-before-sync",
     "sends votes before term and vote are durable",
-    "core/member-state.ts",
+    "../../../foundation/replication/src/core/member-state.ts",
     { find: "if (this.persistence.stateIsDurable) this.outbox", replace: "if (true) this.outbox" },
     300,
     "raft-elections",
@@ -55,7 +55,7 @@ const votes: readonly PlantedBug[] = [
   bug(
     "late-votes-count",
     "counts votes that were given in an earlier term",
-    "core/leader-core.ts",
+    "../../../foundation/replication/src/core/leader-core.ts",
     {
       find: "if (term < s.term) return this.#answerStale(from, body);",
       replace: 'if (term < s.term && body.$case !== "voteResponse") return this.#answerStale(from, body);',
@@ -69,7 +69,7 @@ const replication: readonly PlantedBug[] = [
   bug(
     "reply-before-sync",
     "acknowledges entries before they are durable",
-    "core/member-state.ts",
+    "../../../foundation/replication/src/core/member-state.ts",
     {
       find: "if (index <= this.persistence.stable) return this.send(to, body);",
       replace: "if (true) return this.send(to, body);",
@@ -79,7 +79,7 @@ const replication: readonly PlantedBug[] = [
   bug(
     "leader-counts-unsynced",
     "counts the leader's own entries before they are durable",
-    "core/replication/replication.ts",
+    "../../../foundation/replication/src/core/replication/replication.ts",
     {
       find: "voter === s.id ? s.persistence.stable :",
       replace: "voter === s.id ? s.log.lastIndex :",
@@ -89,7 +89,7 @@ const replication: readonly PlantedBug[] = [
   bug(
     "no-consistency-check",
     "appends entries without checking the entry before them (§5.3)",
-    "core/replication/replication.ts",
+    "../../../foundation/replication/src/core/replication/replication.ts",
     {
       find: "if (s.log.term(prevLogIndex) !== prevLogTerm) {",
       replace: "if (s.log.term(prevLogIndex) === undefined) {",
@@ -99,7 +99,7 @@ const replication: readonly PlantedBug[] = [
   bug(
     "truncate-always",
     "truncates the log on every append, not only at a conflict",
-    "core/replication/replication.ts",
+    "../../../foundation/replication/src/core/replication/replication.ts",
     {
       find: "if (term === entry.term) continue;",
       replace: "if (term === entry.term && entry.index <= s.commit) continue;",
@@ -109,7 +109,7 @@ const replication: readonly PlantedBug[] = [
   bug(
     "conflict-kept",
     "keeps its own entry instead of a conflicting one of the leader, and acknowledges it",
-    "core/replication/replication.ts",
+    "../../../foundation/replication/src/core/replication/replication.ts",
     { find: "if (term === entry.term) continue;", replace: "if (term !== undefined) continue;" },
     40,
     "raft-elections",
@@ -117,14 +117,14 @@ const replication: readonly PlantedBug[] = [
   bug(
     "acknowledge-end-of-log",
     "acknowledges its whole log, not what the request verified",
-    "core/replication/replication.ts",
+    "../../../foundation/replication/src/core/replication/replication.ts",
     { find: "  accept(verified);", replace: "  accept(s.log.lastIndex);" },
     0,
   ),
   bug(
     "old-leader-heard",
     "accepts appends of leaders of earlier terms",
-    "core/leader-core.ts",
+    "../../../foundation/replication/src/core/leader-core.ts",
     {
       find: "if (term < s.term) return this.#answerStale(from, body);",
       replace: 'if (term < s.term && body.$case !== "appendRequest") return this.#answerStale(from, body);',
@@ -137,7 +137,7 @@ const commitment: readonly PlantedBug[] = [
   bug(
     "commit-older-term",
     "commits an entry of an earlier term by counting (§5.4.2, figure 8)",
-    "core/replication/replication.ts",
+    "../../../foundation/replication/src/core/replication/replication.ts",
     {
       find: "if (index <= s.commit || s.log.term(index) !== s.term) return;",
       replace: "if (index <= s.commit) return;",
@@ -148,7 +148,7 @@ const commitment: readonly PlantedBug[] = [
   bug(
     "commit-beyond-verified",
     "commits up to the end of its log, before a request has verified it",
-    "core/replication/replication.ts",
+    "../../../foundation/replication/src/core/replication/replication.ts",
     {
       find: "if (s.log.term(prevLogIndex) !== prevLogTerm) {",
       replace:
@@ -160,7 +160,7 @@ const commitment: readonly PlantedBug[] = [
   bug(
     "commit-end-of-log",
     "commits up to the end of its log, not of what the request verified",
-    "core/replication/replication.ts",
+    "../../../foundation/replication/src/core/replication/replication.ts",
     {
       find: "s.commitTo(Math.min(leaderCommit, verified));",
       replace: "s.commitTo(Math.min(leaderCommit, s.log.lastIndex));",
@@ -173,7 +173,7 @@ const reads: readonly PlantedBug[] = [
   bug(
     "read-without-quorum",
     "answers reads without confirming that it still leads",
-    "core/reads/reads.ts",
+    "../../../foundation/replication/src/core/reads/reads.ts",
     {
       find: "voter === s.id ? s.reads.round : (s.progress.get(voter)?.round ?? 0)",
       replace: "s.reads.round",
@@ -186,7 +186,7 @@ const proposals: readonly PlantedBug[] = [
   bug(
     "forwarded-twice",
     "appends a forwarded command again when the request comes again",
-    "core/proposals/proposals.ts",
+    "../../../foundation/replication/src/core/proposals/proposals.ts",
     {
       find: "if (sequence + i !== taken.next) continue;",
       replace: "if (sequence + i > taken.next) continue;",
@@ -199,7 +199,7 @@ const snapshots: readonly PlantedBug[] = [
   bug(
     "snapshot-cuts-acknowledged",
     "removes acknowledged entries after a snapshot (§7)",
-    "core/snapshots/snapshot-transfer.ts",
+    "../../../foundation/replication/src/core/snapshots/snapshot-transfer.ts",
     { find: "if (s.log.term(meta.index) === meta.term) {", replace: "if (false) {" },
     3_000,
     "raft-elections",
@@ -207,7 +207,7 @@ const snapshots: readonly PlantedBug[] = [
   bug(
     "compacts-too-much",
     "compacts entries that are in no durable snapshot",
-    "core/snapshots/compaction.ts",
+    "../../../foundation/replication/src/core/snapshots/compaction.ts",
     {
       find: "Math.min(index, s.lastApplied.index, s.persistence.stable)",
       replace: "Math.min(s.lastApplied.index, s.persistence.stable)",
@@ -245,7 +245,7 @@ const snapshots: readonly PlantedBug[] = [
   bug(
     "apply-during-restore",
     "applies entries to a state that is being replaced",
-    "core/snapshots/snapshot-transfer.ts",
+    "../../../foundation/replication/src/core/snapshots/snapshot-transfer.ts",
     { find: "    s.applying = true;\n", replace: "" },
     200,
     "raft-members",

@@ -1,6 +1,5 @@
 import type { Suite } from "@coterie/simulation";
-import type { BankMember, Command } from "../test/support/contract/deployments/changes.ts";
-import { deploymentsSuite } from "../test/support/contract/deployments/suite.ts";
+import { type BankMember, type Command, deploymentsSuite } from "@coterie/consensus-suites";
 import { tried } from "./raft.suite.ts";
 
 /** Raft with each kind of change to a state machine, and with mistaken ones. */

@@ -1,6 +1,5 @@
 import type { RegisterCall, Suite } from "@coterie/simulation";
-import type { RegistersMember } from "../test/support/contract/calls.ts";
-import { electionsSuite } from "../test/support/contract/consensus-suites.ts";
+import { electionsSuite, type RegistersMember } from "@coterie/consensus-suites";
 import { tried } from "./raft.suite.ts";
 
 /** Raft with constant elections. */

@@ -1,4 +1,4 @@
-import { foldersSuite, type OperatedSuite } from "../test/support/contract/operations/suites.ts";
+import { foldersSuite, type OperatedSuite } from "@coterie/consensus-suites";
 import { operated } from "./raft-histories.suite.ts";
 
 /** Raft with folders that are emptied and restored. */

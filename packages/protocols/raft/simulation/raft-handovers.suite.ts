@@ -1,6 +1,5 @@
 import type { Suite } from "@coterie/simulation";
-import type { OperatedNode } from "../test/support/contract/operations/site.ts";
-import { handoversSuite, type OperationCall } from "../test/support/contract/operations/suites.ts";
+import { handoversSuite, type OperatedNode, type OperationCall } from "@coterie/consensus-suites";
 import { operated } from "./raft-histories.suite.ts";
 
 /** Raft with lease reads under load, while the leadership moves. */

@@ -1,7 +1,6 @@
 import type { Suite } from "@coterie/simulation";
 import { beginFrom, createRaft, createRaftGroups, recoverQuorum } from "../src/index.ts";
-import type { Operated, OperatedNode } from "../test/support/contract/operations/site.ts";
-import { historiesSuite, type OperationCall } from "../test/support/contract/operations/suites.ts";
+import { historiesSuite, type Operated, type OperatedNode, type OperationCall } from "@coterie/consensus-suites";
 
 export const operated: Operated = {
   name: "raft",

@@ -1,4 +1,4 @@
-import { hostsSuite, type OperatedSuite } from "../test/support/contract/operations/suites.ts";
+import { hostsSuite, type OperatedSuite } from "@coterie/consensus-suites";
 import { operated } from "./raft-histories.suite.ts";
 
 /** Raft on hosts with several groups, whose folders are lost. */

@@ -1,6 +1,5 @@
 import type { Suite } from "@coterie/simulation";
-import type { Call, RegistersMember } from "../test/support/contract/calls.ts";
-import { leaseSuite } from "../test/support/contract/consensus-suites.ts";
+import { type Call, leaseSuite, type RegistersMember } from "@coterie/consensus-suites";
 import { tried } from "./raft.suite.ts";
 
 /** Raft with reads by leases. */

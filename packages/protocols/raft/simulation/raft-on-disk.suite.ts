@@ -1,9 +1,7 @@
 import { type Command, logSuite, Registers } from "@coterie/log-engine/contract";
 import type { Invariant, Suite } from "@coterie/simulation";
 import { createRaft } from "../src/index.ts";
-import type { Call, RegistersMember as Member } from "../test/support/contract/calls.ts";
-import { small } from "../test/support/contract/consensus-suites.ts";
-import { leaderInvariants } from "../test/support/contract/invariants.ts";
+import { type Call, leaderInvariants, type RegistersMember as Member, small } from "@coterie/consensus-suites";
 import { suite as raft } from "./raft.suite.ts";
 import { RegistersOnDisk } from "./registers-on-disk.ts";
 

@@ -1,6 +1,5 @@
 import type { Suite } from "@coterie/simulation";
-import type { RegistersMember } from "../test/support/contract/calls.ts";
-import { type QuorumsCall, quorumsSuite } from "../test/support/contract/members-suites.ts";
+import { type QuorumsCall, quorumsSuite, type RegistersMember } from "@coterie/consensus-suites";
 import { tried } from "./raft.suite.ts";
 
 /** Raft with constant changes of the members and quorums. */

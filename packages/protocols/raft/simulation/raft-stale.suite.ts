@@ -1,6 +1,5 @@
 import type { RegisterCall, Suite, Workload } from "@coterie/simulation";
-import { type Call, type RegistersMember as Member, meddled } from "../test/support/contract/calls.ts";
-import { workload } from "../test/support/contract/consensus-suites.ts";
+import { type Call, meddled, type RegistersMember as Member, workload } from "@coterie/consensus-suites";
 import { suite as lease } from "./raft-lease.suite.ts";
 
 /** All calls use one register, so a read that is too stale misses a write. */

@@ -1,7 +1,6 @@
 import type { Suite } from "@coterie/simulation";
 import { createRaft } from "../src/index.ts";
-import type { Call, RegistersHandle, RegistersMember } from "../test/support/contract/calls.ts";
-import { everythingSuite, type Tried } from "../test/support/contract/consensus-suites.ts";
+import { type Call, everythingSuite, type RegistersHandle, type RegistersMember, type Tried } from "@coterie/consensus-suites";
 
 export const tried: Tried<RegistersHandle> = { name: "raft", create: createRaft };
 

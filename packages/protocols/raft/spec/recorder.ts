@@ -2,13 +2,11 @@
 import type { NodeId } from "@coterie/host";
 import type { Member } from "@coterie/log-engine";
 import type { Step } from "@coterie/test-support/spin";
-import type { ConsensusProtocol } from "../src/consensus-protocol.ts";
-import type { Body, State } from "../src/core/election/election.ts";
-import { groupIdOf, logIdOf } from "../src/core/folders/charter.ts";
+import type { ConsensusProtocol, LeaderBody, LeaderMessage } from "@coterie/replication";
+import type { Body, State } from "../src/core/election.ts";
+import { groupIdOf, type HeldCharter, logIdOf } from "@coterie/replication/test/internals";
 import { RaftCore } from "../src/core/raft-core.ts";
-import type { LeaderBody, LeaderMessage } from "../src/core/replication-state.ts";
 import * as errors from "../src/errors.ts";
-import type { HeldCharter } from "../src/gen/leader.ts";
 import { Message } from "../src/gen/raft.ts";
 import { ids, Numbers, numberOf } from "./numbers.ts";
 

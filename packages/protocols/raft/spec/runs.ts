@@ -5,7 +5,7 @@ import { sleepUntil } from "@coterie/node-kit";
 import { World } from "@coterie/simulation";
 import type { Step } from "@coterie/test-support/spin";
 import { createRaft, FirstMembersError, type Raft, recoverQuorum } from "../src/index.ts";
-import { openConsensus } from "../src/node/open-member.ts";
+import { openConsensus } from "@coterie/replication";
 import { ids } from "./numbers.ts";
 import { Recorder } from "./recorder.ts";
 

@@ -10,7 +10,7 @@ export {
 } from "@coterie/state-machine";
 export { ChannelInUseError } from "@coterie/transport";
 export * from "./errors.ts";
-export type { GroupCopies } from "./node/consensus-groups.ts";
+export type { GroupCopies } from "@coterie/replication";
 export * from "./node/raft.ts";
 export type { RaftGroupsOptions, RaftOptions } from "./options.ts";
-export type * from "./types.ts";
+export type * from "@coterie/replication/types";

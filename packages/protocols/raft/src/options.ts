@@ -1,5 +1,4 @@
-import type { ConsensusGroupsOptions } from "./node/consensus-groups.ts";
-import type { ConsensusOptions } from "./node/consensus-options.ts";
+import type { ConsensusGroupsOptions, ConsensusOptions } from "@coterie/replication";
 
 /** Options of `createRaft`. Durations are in milliseconds, sizes in bytes. Use the same options on every member. */
 export interface RaftOptions<Command, Result, Query, Answer>

@@ -1,4 +1,4 @@
 import { beginFrom, createRaft } from "../src/index.ts";
-import { testFirstData } from "./support/first-data.ts";
+import { testFirstData } from "@coterie/consensus-suites/test/first-data";
 
 testFirstData("Raft", createRaft, beginFrom);

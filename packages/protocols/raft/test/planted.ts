@@ -3,7 +3,7 @@ export const planted = [
   {
     name: "deferred-request-of-an-old-leader",
     what: "appends the deferred entries of a former leader",
-    file: "src/core/replication/replication.ts",
+    file: "../../foundation/replication/src/core/replication/replication.ts",
     find: "deferred?.term === s.term && deferred.from === s.leader",
     replace: 'deferred && s.role === "follower"',
     test: "test/quick.test.ts",
@@ -11,7 +11,7 @@ export const planted = [
   {
     name: "held-request-of-an-old-term",
     what: "appends a forwarded command that it held in an earlier term",
-    file: "src/core/proposals/proposals.ts",
+    file: "../../foundation/replication/src/core/proposals/proposals.ts",
     find: "s.held = undefined;\n  for (const [term, ...request] of requests) if (term === s.term)",
     replace: "s.held = undefined;\n  for (const [term, ...request] of requests)",
     test: "test/quick.test.ts",
@@ -19,7 +19,7 @@ export const planted = [
   {
     name: "forwarded-command-withdrawn",
     what: "says that a forwarded command will never be committed",
-    file: "src/core/proposals/pending-proposals.ts",
+    file: "../../foundation/replication/src/core/proposals/pending-proposals.ts",
     find: "return !this.#forwarding.withdraw(proposal);",
     replace: "return false;",
     test: "test/quick.test.ts",
@@ -27,7 +27,7 @@ export const planted = [
   {
     name: "lease-before-the-first-commit",
     what: "reads by its lease before it knows what is committed",
-    file: "src/core/reads/local-reads.ts",
+    file: "../../foundation/replication/src/core/reads/local-reads.ts",
     find: 'leaseReads && s.role === "leader" && s.commit >= s.termStart',
     replace: 'leaseReads && s.role === "leader"',
     test: "test/quick.test.ts",
@@ -35,7 +35,7 @@ export const planted = [
   {
     name: "joint-left-before-its-commit",
     what: "leaves a joint configuration that is not committed",
-    file: "src/core/membership/membership-changes.ts",
+    file: "../../foundation/replication/src/core/membership/membership-changes.ts",
     find: "return s.members.index > s.commit || s.commit < s.termStart ?",
     replace: "return s.commit < s.termStart ?",
     test: "test/quick.test.ts",
@@ -43,7 +43,7 @@ export const planted = [
   {
     name: "offer-without-quorum",
     what: "offers a read index to a follower with which it is no quorum",
-    file: "src/core/reads/pair-reads.ts",
+    file: "../../foundation/replication/src/core/reads/pair-reads.ts",
     find: "voter === follower)) > 0",
     replace: "voter === follower)) >= 0",
     test: "test/quick.test.ts",
@@ -51,7 +51,7 @@ export const planted = [
   {
     name: "offer-by-half-a-joint",
     what: "ignores the outgoing voters when it offers a read index",
-    file: "src/core/reads/pair-reads.ts",
+    file: "../../foundation/replication/src/core/reads/pair-reads.ts",
     find: "reachedByFolders(s,",
     replace:
       "reachedByFolders({ ...s, members: Object.create(s.members, { outgoing: { value: [] }, counts: { value: () => true } }) },",
@@ -60,7 +60,7 @@ export const planted = [
   {
     name: "offer-to-a-learner",
     what: "offers a read index to any follower in a group of three",
-    file: "src/core/reads/pair-reads.ts",
+    file: "../../foundation/replication/src/core/reads/pair-reads.ts",
     find: "return reachedByFolders(",
     replace: "return s.members.voters.length <= 3 || reachedByFolders(",
     test: "test/quick.test.ts",
@@ -68,7 +68,7 @@ export const planted = [
   {
     name: "offer-of-an-old-commit",
     what: "offers a commit index from an earlier term",
-    file: "src/core/reads/pair-reads.ts",
+    file: "../../foundation/replication/src/core/reads/pair-reads.ts",
     find: "s.commit < s.termStart || ",
     replace: "",
     test: "test/quick.test.ts",
@@ -76,7 +76,7 @@ export const planted = [
   {
     name: "offer-of-an-old-leader",
     what: "makes and takes offers whatever their term",
-    file: "src/core/leader-core.ts",
+    file: "../../foundation/replication/src/core/leader-core.ts",
     find: "    if (onQuorumRead(s, from, body, term)) return;",
     replace: `    if (body.$case === "readRequest") onReadRequest(s, from, { ...body.value, survey: false });
     if (body.value.surveyed === false) return onReadResponse(s, body.value);
@@ -86,7 +86,7 @@ export const planted = [
   {
     name: "read-joins-a-request",
     what: "lets a read share a request that is already sent",
-    file: "src/core/reads/pending-reads.ts",
+    file: "../../foundation/replication/src/core/reads/pending-reads.ts",
     find: "this.#open ??= this.#nextTicket++;",
     replace: "this.#open ??= [...this.asked.keys()][0] ?? this.#nextTicket++;",
     test: "test/quick.test.ts",

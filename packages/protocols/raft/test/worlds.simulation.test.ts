@@ -37,6 +37,6 @@ import "./groups/spreading.simulation.cases.ts";
 import "./folders/all-founders.simulation.cases.ts";
 import "./node/monitoring.simulation.cases.ts";
 import { operated } from "../simulation/raft-histories.suite.ts";
-import { testFolderWorlds } from "./support/folder-worlds.ts";
+import { testFolderWorlds } from "@coterie/consensus-suites/test/folder-worlds";
 
 testFolderWorlds(operated);

@@ -23,7 +23,7 @@ export const planted: readonly PlantedBug[] = [
   bug(
     "history-acknowledged-before-sync",
     "acknowledges NEWLEADER before the leader's history is durable (3911, 4646)",
-    "../../raft/src/core/member-state.ts",
+    "../../../foundation/replication/src/core/member-state.ts",
     { find: "if (index <= this.persistence.stable) return", replace: "return" },
     60,
     "zab-elections",
@@ -31,7 +31,7 @@ export const planted: readonly PlantedBug[] = [
   bug(
     "epoch-promised-before-sync",
     "promises an epoch before it is durable (2307)",
-    "../../raft/src/core/member-state.ts",
+    "../../../foundation/replication/src/core/member-state.ts",
     { find: "if (this.persistence.stateIsDurable) this.outbox", replace: "if (this.outbox) this.outbox" },
     60,
     "zab-elections",
@@ -39,7 +39,7 @@ export const planted: readonly PlantedBug[] = [
   bug(
     "commit-without-proposal",
     "tells followers to commit entries that they may lack (4394, 4925)",
-    "../../raft/src/core/heartbeats.ts",
+    "../../../foundation/replication/src/core/heartbeats.ts",
     {
       find: "const leaderCommit = Math.min(s.commit, progress.match);",
       replace: "const leaderCommit = s.commit;",
@@ -50,7 +50,7 @@ export const planted: readonly PlantedBug[] = [
   bug(
     "truncation-forgotten",
     "truncates transactions in memory but not on disk (3701, 2845)",
-    "../../raft/src/core/replication/replication.ts",
+    "../../../foundation/replication/src/core/replication/replication.ts",
     { find: "s.persistence.truncated(entry.index);", replace: "" },
     60,
     "zab-elections",

@@ -1,4 +1,4 @@
-import { type BankCommand, type BankMember, deploymentsSuite } from "@coterie/raft/test/contract";
+import { type BankCommand, type BankMember, deploymentsSuite } from "@coterie/consensus-suites";
 import type { Suite } from "@coterie/simulation";
 import { tried } from "./zab.suite.ts";
 

@@ -1,4 +1,4 @@
-import { electionsSuite, type RegistersMember } from "@coterie/raft/test/contract";
+import { electionsSuite, type RegistersMember } from "@coterie/consensus-suites";
 import type { RegisterCall, Suite } from "@coterie/simulation";
 import { tried } from "./zab.suite.ts";
 

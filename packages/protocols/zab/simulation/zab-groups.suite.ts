@@ -1,4 +1,4 @@
-import { type GroupsCall, type GroupsNode, groupsSuite } from "@coterie/raft/test/contract";
+import { type GroupsCall, type GroupsNode, groupsSuite } from "@coterie/consensus-suites";
 import type { Suite } from "@coterie/simulation";
 import { createZabGroups } from "../src/index.ts";
 

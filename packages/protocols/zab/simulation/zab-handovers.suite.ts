@@ -1,4 +1,4 @@
-import { handoversSuite, type OperatedNode, type OperationCall } from "@coterie/raft/test/contract";
+import { handoversSuite, type OperatedNode, type OperationCall } from "@coterie/consensus-suites";
 import type { Suite } from "@coterie/simulation";
 import { operated } from "./zab-histories.suite.ts";
 

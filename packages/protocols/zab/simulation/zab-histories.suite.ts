@@ -3,7 +3,7 @@ import {
   type Operated,
   type OperatedNode,
   type OperationCall,
-} from "@coterie/raft/test/contract";
+} from "@coterie/consensus-suites";
 import type { Suite } from "@coterie/simulation";
 import { beginFrom, createZab, createZabGroups, recoverQuorum } from "../src/index.ts";
 

@@ -1,4 +1,4 @@
-import { type LifecycleCall, lifecycleSuite, type RegistersHandle } from "@coterie/raft/test/contract";
+import { type LifecycleCall, lifecycleSuite, type RegistersHandle } from "@coterie/consensus-suites";
 import type { Suite } from "@coterie/simulation";
 import { tried } from "./zab.suite.ts";
 

@@ -1,4 +1,4 @@
-import { type RegistersMember, type WeightsCall, weightsSuite } from "@coterie/raft/test/contract";
+import { type RegistersMember, type WeightsCall, weightsSuite } from "@coterie/consensus-suites";
 import type { Suite } from "@coterie/simulation";
 import { tried } from "./zab.suite.ts";
 

@@ -4,7 +4,7 @@ import {
   type RegistersHandle,
   type RegistersMember,
   type Tried,
-} from "@coterie/raft/test/contract";
+} from "@coterie/consensus-suites";
 import type { Suite } from "@coterie/simulation";
 import { createZab } from "../src/index.ts";
 

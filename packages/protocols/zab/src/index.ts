@@ -1,6 +1,6 @@
 export { NewerDataError } from "@coterie/host";
 export { ChangedReplayError, StateCorruptError } from "@coterie/log-engine";
-export type * from "@coterie/raft/internal/types";
+export type * from "@coterie/replication/types";
 export {
   AnswerForgottenError,
   NoJsonError,

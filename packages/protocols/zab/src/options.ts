@@ -1,4 +1,4 @@
-import type { ConsensusGroupsOptions, ConsensusOptions } from "@coterie/raft/internal/leader";
+import type { ConsensusGroupsOptions, ConsensusOptions } from "@coterie/replication";
 
 /** Options of `createZab`. Durations are in milliseconds, sizes in bytes. Use the same options on every member. */
 export interface ZabOptions<Command, Result, Query, Answer>

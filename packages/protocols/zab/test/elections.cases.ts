@@ -1,4 +1,4 @@
-import { candidate, ids, tell, testPromises } from "@coterie/raft/test/promises";
+import { candidate, ids, tell, testPromises } from "@coterie/consensus-suites/test/promises";
 import test from "ava";
 import { Cores } from "./support/cores.ts";
 

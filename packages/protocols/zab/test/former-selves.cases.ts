@@ -1,4 +1,4 @@
-import { testFormerSelves } from "@coterie/raft/test/former-selves";
+import { testFormerSelves } from "@coterie/consensus-suites/test/former-selves";
 import { ZabCore } from "../src/core/zab-core.ts";
 
 testFormerSelves("Zab", ZabCore);

@@ -1,4 +1,4 @@
-import { interruptedCases } from "@coterie/raft/test/contract";
+import { interruptedCases } from "@coterie/consensus-suites";
 import test from "ava";
 import { createZab } from "../src/index.ts";
 

@@ -1,10 +1,10 @@
-import { testAddVoter } from "@coterie/raft/test/add-voter";
-import { testBeginning } from "@coterie/raft/test/beginning";
-import { testDigests } from "@coterie/raft/test/digests";
-import { testFollowing } from "@coterie/raft/test/following";
-import { testOldCopies } from "@coterie/raft/test/old-copies";
-import { testRemoveVoter } from "@coterie/raft/test/remove-voter";
-import { testSecondGroup } from "@coterie/raft/test/second-group";
+import { testAddVoter } from "@coterie/consensus-suites/test/add-voter";
+import { testBeginning } from "@coterie/consensus-suites/test/beginning";
+import { testDigests } from "@coterie/consensus-suites/test/digests";
+import { testFollowing } from "@coterie/consensus-suites/test/following";
+import { testOldCopies } from "@coterie/consensus-suites/test/old-copies";
+import { testRemoveVoter } from "@coterie/consensus-suites/test/remove-voter";
+import { testSecondGroup } from "@coterie/consensus-suites/test/second-group";
 import { beginFrom, createZab, createZabGroups } from "../src/index.ts";
 
 testAddVoter("Zab", createZab);

@@ -1,5 +1,5 @@
 import { Log } from "@coterie/log-engine";
-import { defaultLeaderOptions } from "@coterie/raft/internal/leader";
+import { defaultLeaderOptions } from "@coterie/replication";
 import test from "ava";
 import { agreesUpTo } from "../src/core/synchronisation.ts";
 import { Cores, commands, type Envelope } from "./support/cores.ts";

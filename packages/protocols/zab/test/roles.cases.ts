@@ -1,4 +1,4 @@
-import { groups, tryRoles } from "@coterie/raft/test/roles";
+import { groups, tryRoles } from "@coterie/consensus-suites/test/roles";
 import test from "ava";
 import { Cores } from "./support/cores.ts";
 

@@ -1,4 +1,4 @@
-import { testFolderWorlds } from "@coterie/raft/test/folder-worlds";
+import { testFolderWorlds } from "@coterie/consensus-suites/test/folder-worlds";
 import { type Suite, simulate } from "@coterie/simulation";
 import { depth } from "@coterie/test-support";
 import test from "ava";

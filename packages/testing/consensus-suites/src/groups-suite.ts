@@ -1,7 +1,7 @@
 import type { Host, NodeId, Random } from "@coterie/host";
 import { type Command, Registers } from "@coterie/log-engine/contract";
 import { type Invariant, type RegisterCall, registers, type Suite } from "@coterie/simulation";
-import type { ConsensusGroups, ConsensusGroupsOptions } from "../../../src/node/consensus-groups.ts";
+import type { ConsensusGroups, ConsensusGroupsOptions } from "@coterie/replication";
 import type { RegistersMember as Member } from "./calls.ts";
 import { leaderInvariants } from "./invariants.ts";
 import type { Inspectable } from "./watch.ts";

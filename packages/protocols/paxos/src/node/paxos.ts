@@ -20,7 +20,7 @@ import {
   type QuorumRecoveryReport,
   recoverGroups as recoverGroupsOf,
   recoverQuorum as recoverQuorumOf,
-} from "@coterie/raft/internal/leader";
+} from "@coterie/replication";
 import type { Disk } from "@coterie/storage";
 import { ballotStep } from "../core/log/ballots.ts";
 import { PaxosCore } from "../core/log/paxos-core.ts";

@@ -1,4 +1,4 @@
-import { coreCases } from "@coterie/raft/test/contract";
+import { coreCases } from "@coterie/consensus-suites";
 import test from "ava";
 import { PaxosCore } from "../../src/core/log/paxos-core.ts";
 

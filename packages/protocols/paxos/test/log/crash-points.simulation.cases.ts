@@ -1,4 +1,4 @@
-import { worldCases } from "@coterie/raft/test/contract";
+import { worldCases } from "@coterie/consensus-suites";
 import { slowUnless } from "@coterie/test-support";
 import test from "ava";
 import { suite } from "../../simulation/paxos.suite.ts";

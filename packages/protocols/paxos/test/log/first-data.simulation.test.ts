@@ -1,4 +1,4 @@
-import { testFirstData } from "@coterie/raft/test/first-data";
+import { testFirstData } from "@coterie/consensus-suites/test/first-data";
 import { beginFrom, createPaxos } from "../../src/index.ts";
 
 testFirstData("Paxos", createPaxos, beginFrom);

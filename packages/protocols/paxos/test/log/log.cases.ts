@@ -1,4 +1,4 @@
-import { Losses } from "@coterie/raft/test/contract";
+import { Losses } from "@coterie/consensus-suites";
 import test from "ava";
 import { ballotOf } from "../../src/core/log/ballots.ts";
 import type { Body } from "../../src/core/log/state.ts";

@@ -1,7 +1,7 @@
-import { CalledNode, timers } from "@coterie/raft/test/search/called-node";
-import { inputScopes } from "@coterie/raft/test/search/input-scopes";
-import { scopesOf } from "@coterie/raft/test/search/member-scopes";
-import { memberWalks } from "@coterie/raft/test/search/member-walks";
+import { CalledNode, timers } from "@coterie/consensus-suites/test/search/called-node";
+import { inputScopes } from "@coterie/consensus-suites/test/search/input-scopes";
+import { scopesOf } from "@coterie/consensus-suites/test/search/member-scopes";
+import { memberWalks } from "@coterie/consensus-suites/test/search/member-walks";
 import { InputCoverage } from "@coterie/test-support/search/inputs";
 import { ballotStep } from "../../src/core/log/ballots.ts";
 import { PaxosCore } from "../../src/core/log/paxos-core.ts";

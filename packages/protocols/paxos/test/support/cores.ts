@@ -3,11 +3,11 @@ import {
   type Envelope as AnyEnvelope,
   type Member as AnyMember,
   type CoresOptions,
-} from "@coterie/raft/test/driven-cores";
+} from "@coterie/consensus-suites/test/driven-cores";
 import { PaxosCore } from "../../src/core/log/paxos-core.ts";
 import type { Body } from "../../src/core/log/state.ts";
 
-export { commands } from "@coterie/raft/test/driven-cores";
+export { commands } from "@coterie/consensus-suites/test/driven-cores";
 export type Member = AnyMember<Body>;
 export type Envelope = AnyEnvelope<Body>;
 

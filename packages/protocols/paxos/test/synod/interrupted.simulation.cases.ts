@@ -1,4 +1,4 @@
-import { interruptedCases } from "@coterie/raft/test/contract";
+import { interruptedCases } from "@coterie/consensus-suites";
 import { interruptCall, World } from "@coterie/simulation";
 import test from "ava";
 import { tried } from "../../simulation/paxos.suite.ts";

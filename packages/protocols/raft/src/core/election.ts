@@ -1,11 +1,7 @@
 import type { NodeId } from "@coterie/host";
 import { votersExcept } from "@coterie/log-engine";
-import type { Message, VoteRequest, VoteResponse } from "../../gen/raft.ts";
-import { countVotes, hasVotedFor } from "../folders/counting.ts";
-import { becomeFollower, becomeLeader, mayCampaign } from "../leadership.ts";
-import type { MemberState } from "../member-state.ts";
-import { restartElectionTimer } from "./election-timeout.ts";
-import { giveWay } from "./suspicion.ts";
+import type { Message, VoteRequest, VoteResponse } from "../gen/raft.ts";
+import { becomeFollower, becomeLeader, countVotes, giveWay, hasVotedFor, mayCampaign, type MemberState, restartElectionTimer } from "@coterie/replication";
 
 // Leader election (§5.2). The election timeout is drawn in election-timeout.ts.
 

@@ -8,12 +8,8 @@ import {
   onVoteResponse,
   ownVoteStored,
   preCampaign,
-} from "./election/election.ts";
-import { leaderIsAlive } from "./election/election-timeout.ts";
-import { hasVotedFor } from "./folders/counting.ts";
-import { LeaderCore } from "./leader-core.ts";
-import { checkLeaderOptions, type LeaderOptions } from "./leader-options.ts";
-import { MemberState } from "./member-state.ts";
+} from "./election.ts";
+import { checkLeaderOptions, hasVotedFor, LeaderCore, leaderIsAlive, type LeaderOptions, MemberState } from "@coterie/replication";
 
 /**
  * Raft as a pure core: Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm" (extended version, 2014),

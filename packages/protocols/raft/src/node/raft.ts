@@ -9,29 +9,12 @@ import type {
 } from "@coterie/log-engine";
 import { beginGroup } from "@coterie/log-engine/internal";
 import type { Disk } from "@coterie/storage";
-import type { ConsensusProtocol } from "../consensus-protocol.ts";
-import type { Body } from "../core/election/election.ts";
+import { type ConsensusGroups, type ConsensusGroupsHandle, type ConsensusProtocol, type GroupCopies, type GroupsRecovery, type GroupsRecoveryReport as GroupsReport, openConsensus, openConsensusGroups, type QuorumRecovery, type QuorumRecoveryReport, recoverGroups as recoverGroupsOf, recoverQuorum as recoverQuorumOf } from "@coterie/replication";
+import type { Body } from "../core/election.ts";
 import { RaftCore } from "../core/raft-core.ts";
 import * as errors from "../errors.ts";
 import { Message } from "../gen/raft.ts";
 import type { RaftGroupsOptions, RaftOptions } from "../options.ts";
-import {
-  type ConsensusGroups,
-  type ConsensusGroupsHandle,
-  type GroupCopies,
-  openConsensusGroups,
-} from "./consensus-groups.ts";
-import { openConsensus } from "./open-member.ts";
-import {
-  type GroupsRecovery,
-  type GroupsRecoveryReport as GroupsReport,
-  recoverGroups as recoverGroupsOf,
-} from "./recovery/recover-groups.ts";
-import {
-  type QuorumRecovery,
-  type QuorumRecoveryReport,
-  recoverQuorum as recoverQuorumOf,
-} from "./recovery/recover-quorum.ts";
 
 const protocol: ConsensusProtocol<Body> = {
   name: "raft",

@@ -1,7 +1,7 @@
 // A core refuses invalid options, and stops rather than break a rule of the algorithm.
 import test from "ava";
-import { defaultLeaderOptions } from "../../src/core/leader-options.ts";
-import { Forwarding } from "../../src/core/proposals/proposal-forwarding.ts";
+import { defaultLeaderOptions } from "@coterie/replication";
+import { Forwarding } from "@coterie/replication/test/internals";
 import { Cores } from "../support/cores.ts";
 import { RunningCores } from "../support/running-cores.ts";
 

@@ -1,8 +1,9 @@
 // Messages that arrive in a state that lasts only for a moment, or that belong to an earlier term, disk or restore.
 import test from "ava";
-import { Proposals } from "../../src/core/proposals/pending-proposals.ts";
-import { voters } from "../support/running-cores.ts";
-import { append, configuration, entry, led, markOf, tell } from "../support/single-messages.ts";
+import { Proposals } from "@coterie/replication/test/internals";
+import { voters } from "@coterie/consensus-suites/test/running-cores";
+import { led } from "../support/running-cores.ts";
+import { append, configuration, entry, markOf, tell } from "@coterie/consensus-suites/test/single-messages";
 
 /** Begins a read. Returns a function that tells whether it is confirmed. */
 function read(cores, id) {

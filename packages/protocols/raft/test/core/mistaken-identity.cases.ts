@@ -1,10 +1,8 @@
 // Numbers and marks that are equal, or look current, although they belong to another node, process, term or disk.
 import test from "ava";
-import { withRecovery } from "../../src/core/fingerprint.ts";
-import { Proposals } from "../../src/core/proposals/pending-proposals.ts";
-import { Reads } from "../../src/core/reads/pending-reads.ts";
-import { RunningCores } from "../support/running-cores.ts";
-import { append, configuration, entry, led, tell } from "../support/single-messages.ts";
+import { Proposals, Reads, withRecovery } from "@coterie/replication/test/internals";
+import { led, RunningCores } from "../support/running-cores.ts";
+import { append, configuration, entry, tell } from "@coterie/consensus-suites/test/single-messages";
 
 test("an answer for another process or term acknowledges no forwarded command", (t) => {
   const cores = led();

@@ -5,7 +5,7 @@ import { stateMachine } from "@coterie/state-machine";
 import test from "ava";
 import { createRaft } from "../../src/index.ts";
 import { hostOnLoopback } from "../support/loopback.ts";
-import { smallJournal } from "../support/small-journal.ts";
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 const counting = stateMachine({ initial: { total: 0 }, apply: (state, by: number) => (state.total += by) });
 

@@ -11,7 +11,7 @@ import {
   TransferFailedError,
   WitnessError,
 } from "../../src/index.ts";
-import type { RegistersMember as Member } from "../support/contract/calls.ts";
+import type { RegistersMember as Member } from "@coterie/consensus-suites";
 
 type Options = Partial<RaftOptions<Command, boolean, string, number | null>>;
 

@@ -3,7 +3,7 @@ import { hastenFirstElection } from "@coterie/log-engine";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { createRaft } from "../../src/index.ts";
-import { all as founders, list } from "../support/beginning.ts";
+import { all as founders, list } from "@coterie/consensus-suites/test/beginning";
 
 const open = (host) =>
   createRaft(host, { group: "g", voters: founders.includes(host.id) ? founders : [], stateMachine: list() });

@@ -2,8 +2,8 @@ import { type Command, Registers } from "@coterie/log-engine/contract";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { createRaft, createRaftGroups } from "../../src/index.ts";
-import type { RegistersMember as Member } from "../support/contract/calls.ts";
-import { smallJournal } from "../support/small-journal.ts";
+import type { RegistersMember as Member } from "@coterie/consensus-suites";
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 /** Three members without faults, in virtual time. */
 class Group {

@@ -4,10 +4,10 @@ import { NodeHealth } from "@coterie/node-kit";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { createRaft, createRaftGroups, recoverQuorum } from "../../src/index.ts";
-import type { RegistersMember as Member } from "../support/contract/calls.ts";
-import { testOldCopies } from "../support/old-copies.ts";
-import { link } from "../support/placement-scene.ts";
-import { smallJournal } from "../support/small-journal.ts";
+import type { RegistersMember as Member } from "@coterie/consensus-suites";
+import { testOldCopies } from "@coterie/consensus-suites/test/old-copies";
+import { link } from "@coterie/consensus-suites/test/placement-scene";
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 /** Members without faults, in virtual time. */
 class Group {

@@ -1,4 +1,4 @@
 import { RaftCore } from "../../src/core/raft-core.ts";
-import { testFormerSelves } from "../support/former-selves.ts";
+import { testFormerSelves } from "@coterie/consensus-suites/test/former-selves";
 
 testFormerSelves("Raft", RaftCore);

@@ -1,11 +1,12 @@
 // Cores that start on the hard states of 1.x.
 import { Configuration, EntryKind } from "@coterie/log-engine";
 import test from "ava";
-import { HardState } from "../../src/gen/leader.ts";
-import { earlierId } from "../../src/legacy/birth.ts";
+import { HardState } from "@coterie/replication";
+import { earlierId } from "@coterie/replication/test/internals";
 import { commands } from "../support/cores.ts";
-import { RunningCores, voters } from "../support/running-cores.ts";
-import { entry } from "../support/single-messages.ts";
+import { RunningCores } from "../support/running-cores.ts";
+import { voters } from "@coterie/consensus-suites/test/running-cores";
+import { entry } from "@coterie/consensus-suites/test/single-messages";
 
 const abc = ["a", "b", "c"];
 const write = (index, term) => entry(index, term, { kind: EntryKind.COMMAND, data: Buffer.from(`${index}`) });

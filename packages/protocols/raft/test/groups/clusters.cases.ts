@@ -7,7 +7,7 @@ import { stateMachine } from "@coterie/state-machine";
 import { jsonCodec, type RefusedPeer } from "@coterie/transport";
 import test from "ava";
 import { createRaft, createRaftGroups, GroupStateError, type RaftGroups } from "../../src/index.ts";
-import { smallJournal } from "../support/small-journal.ts";
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 const totals = stateMachine({
   initial: { total: 0 },

@@ -7,7 +7,7 @@ import { until } from "@coterie/test-support";
 import test from "ava";
 import { createRaftGroups, type Raft, type RaftGroups } from "../../src/index.ts";
 import { hostOnLoopback } from "../support/loopback.ts";
-import { smallJournal } from "../support/small-journal.ts";
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 // Runs on ZeroMQ over loopback, files and the real clock. The simulation tests the protocol itself.
 

@@ -2,7 +2,7 @@ import { Registers } from "@coterie/log-engine/contract";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { createRaftGroups } from "../../src/index.ts";
-import { smallJournal } from "../support/small-journal.ts";
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 test("in a group that has become quiet, a learner replaces a voter at once", async (t) => {
   const world = new World({

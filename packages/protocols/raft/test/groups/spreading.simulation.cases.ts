@@ -3,7 +3,7 @@ import { World } from "@coterie/simulation";
 import { stateMachine } from "@coterie/state-machine";
 import test from "ava";
 import { createRaftGroups } from "../../src/index.ts";
-import { filtered } from "../support/add-voter.ts";
+import { filtered } from "@coterie/consensus-suites/test/add-voter";
 
 const counting = stateMachine({ initial: { total: 0 }, apply: (state) => ++state.total });
 

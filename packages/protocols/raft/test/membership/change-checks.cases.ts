@@ -1,8 +1,9 @@
 // What a leader knows and checks before it changes the members, and what a member does with abandoned proposals.
 import test from "ava";
-import { Proposals } from "../../src/core/proposals/pending-proposals.ts";
+import { Proposals } from "@coterie/replication/test/internals";
 import { commands } from "../support/cores.ts";
-import { RunningCores, voters } from "../support/running-cores.ts";
+import { RunningCores } from "../support/running-cores.ts";
+import { voters } from "@coterie/consensus-suites/test/running-cores";
 
 const abc = ["a", "b", "c"];
 const change = (cores, wanted, id = "a") =>

@@ -1,8 +1,7 @@
 import { Members } from "@coterie/log-engine";
 import test from "ava";
-import { withRecovery } from "../../src/core/fingerprint.ts";
-import { judgeDisagreement } from "../../src/core/membership/disagreement.ts";
-import { voters } from "../support/running-cores.ts";
+import { judgeDisagreement, withRecovery } from "@coterie/replication/test/internals";
+import { voters } from "@coterie/consensus-suites/test/running-cores";
 
 const [same, other] = ["a, b, c", "b, x"];
 

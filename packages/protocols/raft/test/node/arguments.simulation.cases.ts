@@ -3,7 +3,7 @@ import { World } from "@coterie/simulation";
 import { NoJsonError } from "@coterie/state-machine";
 import test from "ava";
 import { createRaft, OptionError, type RaftOptions, TransferFailedError } from "../../src/index.ts";
-import type { RegistersMember as Member } from "../support/contract/calls.ts";
+import type { RegistersMember as Member } from "@coterie/consensus-suites";
 
 type Options = RaftOptions<Command, boolean, string, number | null>;
 

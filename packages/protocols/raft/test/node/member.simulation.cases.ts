@@ -8,9 +8,9 @@ import test from "ava";
 import { RaftCore } from "../../src/core/raft-core.ts";
 import * as errors from "../../src/errors.ts";
 import { Message } from "../../src/gen/raft.ts";
-import { openConsensus, openConsensusGroups } from "../../src/leader.ts";
-import { ConsensusChecks } from "../../src/node/consensus-options.ts";
-import { smallJournal } from "../support/small-journal.ts";
+import { openConsensus, openConsensusGroups } from "@coterie/replication";
+import { ConsensusChecks } from "@coterie/replication/test/internals";
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 const three = ["n1", "n2", "n3"];
 

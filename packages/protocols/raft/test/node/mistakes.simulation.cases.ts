@@ -7,8 +7,8 @@ import { json, values } from "@coterie/state-machine";
 import test from "ava";
 import { warnOfMachine } from "../../../../foundation/log-engine/src/warn.ts";
 import { createRaft, createRaftGroups, OptionError, recoverQuorum } from "../../src/index.ts";
-import { all, list, scene } from "../support/beginning.ts";
-import { smallJournal } from "../support/small-journal.ts";
+import { all, list, scene } from "@coterie/consensus-suites/test/beginning";
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 const onHost = (work) =>
   new World({ seed: 1, nodes: 1, start: async (host) => ({ host }) }).call("n1", ({ host }) => work(host));

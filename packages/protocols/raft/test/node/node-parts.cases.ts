@@ -5,11 +5,7 @@ import { NodeHealth } from "@coterie/node-kit";
 import { ManualClock, outcomeOf } from "@coterie/test-support";
 import test from "ava";
 import * as errors from "../../src/errors.ts";
-import { LeadershipTransfers } from "../../src/node/leadership-transfers.ts";
-import { MemberHealth } from "../../src/node/member-health.ts";
-import { Membership } from "../../src/node/membership/member-changes.ts";
-import { RemovalNotice } from "../../src/node/membership/removal-notice.ts";
-import { NoLeaderWarning } from "../../src/node/operator-warnings.ts";
+import { LeadershipTransfers, MemberHealth, Membership, NoLeaderWarning, RemovalNotice } from "@coterie/replication/test/internals";
 
 const named = (ids) => [...ids].map((id) => ({ id, address: `tcp://${id}` }));
 const idsOf = (members) => members.map(({ id }) => id).join("");

@@ -8,7 +8,7 @@ import {
 } from "../../src/index.ts";
 import { Counter, Group } from "../support/group.ts";
 import { hostOnLoopback } from "../support/loopback.ts";
-import { smallJournal } from "../support/small-journal.ts";
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 // In the same process, because it only waits.
 import "../election/leaderless.cases.ts";
 

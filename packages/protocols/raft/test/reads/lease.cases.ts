@@ -1,8 +1,8 @@
 import { collectionSizes } from "@coterie/simulation";
 import test from "ava";
 import { RaftCore } from "../../src/core/raft-core.ts";
-import { Lease } from "../../src/core/reads/read-lease.ts";
-import { Table } from "../support/contract/cores/table.ts";
+import { Lease } from "@coterie/replication/test/internals";
+import { Table } from "@coterie/consensus-suites";
 
 test("a leader that gets no responses stores a bounded number of heartbeat rounds", (t) => {
   const lease = new Lease();

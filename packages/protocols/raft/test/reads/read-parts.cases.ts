@@ -2,10 +2,9 @@
 import { seededRandom } from "@coterie/host";
 import { Members } from "@coterie/log-engine";
 import test from "ava";
-import { Freshness } from "../../src/core/reads/freshness.ts";
-import { Reads } from "../../src/core/reads/pending-reads.ts";
-import { QuorumReads } from "../../src/core/reads/quorum-reads.ts";
-import { RunningCores, voters } from "../support/running-cores.ts";
+import { Freshness, QuorumReads, Reads } from "@coterie/replication/test/internals";
+import { RunningCores } from "../support/running-cores.ts";
+import { voters } from "@coterie/consensus-suites/test/running-cores";
 
 const abc = ["a", "b", "c"];
 const never = Number.NEGATIVE_INFINITY;

@@ -3,7 +3,7 @@ import { type Command, Registers } from "@coterie/log-engine/contract";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { createRaft, type Raft, recoverQuorum } from "../../src/index.ts";
-import { smallJournal } from "../support/small-journal.ts";
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 type Member = Raft<Command, boolean, string, number | null>;
 

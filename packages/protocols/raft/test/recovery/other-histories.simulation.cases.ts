@@ -4,7 +4,7 @@ import { World } from "@coterie/simulation";
 import { stateMachine } from "@coterie/state-machine";
 import test from "ava";
 import { beginFrom, createRaft, DivergedError, recoverQuorum } from "../../src/index.ts";
-import { smallJournal } from "../support/small-journal.ts";
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 const ids = ["a", "b", "c"];
 const list = stateMachine({

@@ -13,7 +13,7 @@ import {
   recoverGroups,
   recoverQuorum,
 } from "../../src/index.ts";
-import { smallJournal } from "../support/small-journal.ts";
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 type Member = Raft<Command, boolean, string, number | null>;
 

@@ -3,11 +3,9 @@ import { Configuration, EntryKind, JournalRecord } from "@coterie/log-engine";
 import { inStoredGroup, SharedJournal } from "@coterie/log-engine/internal";
 import { memoryDisk, openJournal } from "@coterie/storage";
 import test from "ava";
-import { withoutRecovery, withRecovery } from "../../src/core/fingerprint.ts";
-import { isFromBeforeRecovery } from "../../src/core/membership/recovered-group.ts";
+import { isFromBeforeRecovery, withoutRecovery, withRecovery } from "@coterie/replication/test/internals";
 import * as errors from "../../src/errors.ts";
-import { HardState } from "../../src/gen/leader.ts";
-import { recoverGroups, recoverQuorum } from "../../src/leader.ts";
+import { HardState, recoverGroups, recoverQuorum } from "@coterie/replication";
 
 const protocol = { name: "raft", errors };
 const named = (ids, more = () => {}) => [...ids].map((id) => ({ id, address: `at ${id}`, ...more(id) }));

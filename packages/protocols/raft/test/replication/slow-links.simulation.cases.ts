@@ -3,7 +3,7 @@ import { calmNetwork, World } from "@coterie/simulation";
 import { stateMachine } from "@coterie/state-machine";
 import test from "ava";
 import { createRaft, createRaftGroups } from "../../src/index.ts";
-import { ElectionsWarning } from "../../src/node/operator-warnings.ts";
+import { ElectionsWarning } from "@coterie/replication/test/internals";
 
 const link = (mbit: number, roundTripMs = 20) => ({
   ...calmNetwork,

@@ -1,13 +1,13 @@
 import { plant } from "@coterie/simulation/plant";
 import { notFoundYet, planted } from "../../simulation/planted.ts";
 import { planted as inTests } from "../planted.ts";
-import { walkedBugs } from "../support/search/walked-bugs.ts";
+import { walkedBugs } from "@coterie/consensus-suites/test/search/walked-bugs";
 
 /** The walks reveal these bugs. */
 const walked = [
   {
     name: "transfer-elects-any-log",
-    file: new URL("../../src/core/election/election.ts", import.meta.url),
+    file: new URL("../../src/core/election.ts", import.meta.url),
     find: "s.log.isUpToDate(request.lastLogIndex, request.lastLogTerm)",
     replace: "(request.transfer || s.log.isUpToDate(request.lastLogIndex, request.lastLogTerm))",
   },

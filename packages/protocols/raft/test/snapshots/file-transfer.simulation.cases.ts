@@ -7,7 +7,7 @@ import { depth, isShort } from "@coterie/test-support";
 import test from "ava";
 import { RegistersOnDisk } from "../../simulation/registers-on-disk.ts";
 import { createRaft } from "../../src/index.ts";
-import { smallJournal } from "../support/small-journal.ts";
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 const first = { key: "first", value: 1, from: null };
 

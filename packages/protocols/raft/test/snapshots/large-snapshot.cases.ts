@@ -9,7 +9,7 @@ import { until } from "@coterie/test-support";
 import test from "ava";
 import { createRaft, type Raft } from "../../src/index.ts";
 import { hostOnLoopback } from "../support/loopback.ts";
-import { smallJournal } from "../support/small-journal.ts";
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 const blockBytes = 65_536;
 const blocks = 64;

@@ -7,7 +7,7 @@ import { depth, isShort } from "@coterie/test-support";
 import test from "ava";
 import { RegistersOnDisk } from "../../simulation/registers-on-disk.ts";
 import { createRaft, createRaftGroups } from "../../src/index.ts";
-import { smallJournal } from "../support/small-journal.ts";
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 const open = (host, stateMachine, options) =>
   createRaft(host, { ...smallJournal, group: "g", voters: [host.id], stateMachine, ...options });

@@ -1,4 +1,4 @@
 import { createRaft } from "../../src/index.ts";
-import { testDigests } from "../support/digests.ts";
+import { testDigests } from "@coterie/consensus-suites/test/digests";
 
 testDigests("Raft", createRaft);

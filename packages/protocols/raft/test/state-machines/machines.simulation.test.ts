@@ -5,7 +5,7 @@ import { World } from "@coterie/simulation";
 import { json, stateMachine, values } from "@coterie/state-machine";
 import test from "ava";
 import { createRaft } from "../../src/index.ts";
-import { smallJournal } from "../support/small-journal.ts";
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 const voters = ["n1", "n2", "n3"];
 const range = (length) => Array.from({ length }, (_, i) => i);

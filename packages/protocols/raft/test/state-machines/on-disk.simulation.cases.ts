@@ -5,9 +5,8 @@ import { depth } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { RegistersOnDisk } from "../../simulation/registers-on-disk.ts";
 import { createRaft, recoverQuorum } from "../../src/index.ts";
-import type { RegistersMember as Member } from "../support/contract/calls.ts";
-import { small } from "../support/contract/consensus-suites.ts";
-import { smallJournal } from "../support/small-journal.ts";
+import { type RegistersMember as Member, small } from "@coterie/consensus-suites";
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 /** Counts the work that a member repeats after a start. */
 class Counted extends RegistersOnDisk {

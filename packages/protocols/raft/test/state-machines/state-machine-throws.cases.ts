@@ -7,7 +7,7 @@ import { temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { createRaft, createRaftGroups, type Raft, StateMachineError, StoppedError } from "../../src/index.ts";
 import { hostOnLoopback } from "../support/loopback.ts";
-import { smallJournal } from "../support/small-journal.ts";
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 interface Say {
   readonly text: string;

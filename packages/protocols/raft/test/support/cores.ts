@@ -1,14 +1,9 @@
-import type { Body } from "../../src/core/election/election.ts";
+import type { Body } from "../../src/core/election.ts";
 import { RaftCore } from "../../src/core/raft-core.ts";
 import type { Message } from "../../src/gen/raft.ts";
-import {
-  Cores as AnyCores,
-  type Envelope as AnyEnvelope,
-  type Member as AnyMember,
-  type CoresOptions,
-} from "./driven-cores.ts";
+import { Cores as AnyCores, type CoresOptions, type Envelope as AnyEnvelope, type Member as AnyMember } from "@coterie/consensus-suites/test/driven-cores";
 
-export { commands, recordsOf } from "./driven-cores.ts";
+export { commands, recordsOf } from "@coterie/consensus-suites/test/driven-cores";
 export type Envelope = AnyEnvelope<Body>;
 export type Member = AnyMember<Body>;
 

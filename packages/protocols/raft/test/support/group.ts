@@ -5,7 +5,7 @@ import type { Host } from "@coterie/host";
 import { json, type StateMachine } from "@coterie/state-machine";
 import { createRaft, type Raft } from "../../src/index.ts";
 import { hostOnLoopback } from "./loopback.ts";
-import { smallJournal } from "./small-journal.ts";
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 export interface Add {
   readonly add: number;

@@ -1,6 +1,6 @@
 import type { NodeId } from "@coterie/host";
 import { votersExcept } from "@coterie/log-engine";
-import { becomeFollower, countVotes, hasVotedFor, restartElectionTimer } from "@coterie/raft/internal/leader";
+import { becomeFollower, countVotes, hasVotedFor, restartElectionTimer } from "@coterie/replication";
 import type { AckEpoch } from "../gen/zab.ts";
 import { historyOf, isAhead } from "./history.ts";
 import type { State } from "./state.ts";

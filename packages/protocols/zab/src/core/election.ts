@@ -6,7 +6,7 @@ import {
   giveWay,
   leaderIsAlive,
   mayCampaign,
-} from "@coterie/raft/internal/leader";
+} from "@coterie/replication";
 import type { Notification } from "../gen/zab.ts";
 import { discover } from "./discovery.ts";
 import { historyOf, isAhead } from "./history.ts";

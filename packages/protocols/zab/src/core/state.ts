@@ -1,5 +1,5 @@
 import type { NodeId } from "@coterie/host";
-import { MemberState } from "@coterie/raft/internal/leader";
+import { MemberState } from "@coterie/replication";
 import type { History, Message } from "../gen/zab.ts";
 
 export type Body = NonNullable<Message["body"]>;

@@ -7,7 +7,7 @@ import {
   type LeaderOptions,
   leaderIsAlive,
   mayCampaign,
-} from "@coterie/raft/internal/leader";
+} from "@coterie/replication";
 import * as errors from "../errors.ts";
 import { discover, onAckEpoch, onNewEpoch, ownEpochStored } from "./discovery.ts";
 import { electSoon, look, onLook, onNominate, onNotification } from "./election.ts";

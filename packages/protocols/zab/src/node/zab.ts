@@ -20,7 +20,7 @@ import {
   type QuorumRecoveryReport,
   recoverGroups as recoverGroupsOf,
   recoverQuorum as recoverQuorumOf,
-} from "@coterie/raft/internal/leader";
+} from "@coterie/replication";
 import type { Disk } from "@coterie/storage";
 import type { Body } from "../core/state.ts";
 import { ZabCore } from "../core/zab-core.ts";

@@ -1,4 +1,4 @@
-import { walkedBugs } from "@coterie/raft/test/search/walked-bugs";
+import { walkedBugs } from "@coterie/consensus-suites/test/search/walked-bugs";
 import { plant } from "@coterie/simulation/plant";
 import { planted as inTests } from "../planted.ts";
 

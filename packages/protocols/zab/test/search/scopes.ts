@@ -1,5 +1,5 @@
-import { scopesOf } from "@coterie/raft/test/search/member-scopes";
-import { memberWalks } from "@coterie/raft/test/search/member-walks";
+import { scopesOf } from "@coterie/consensus-suites/test/search/member-scopes";
+import { memberWalks } from "@coterie/consensus-suites/test/search/member-walks";
 import { ZabCore } from "../../src/core/zab-core.ts";
 import { Message } from "../../src/gen/zab.ts";
 

@@ -3,11 +3,11 @@ import {
   type Envelope as AnyEnvelope,
   type Member as AnyMember,
   type CoresOptions,
-} from "@coterie/raft/test/driven-cores";
+} from "@coterie/consensus-suites/test/driven-cores";
 import type { Body } from "../../src/core/state.ts";
 import { ZabCore } from "../../src/core/zab-core.ts";
 
-export { commands } from "@coterie/raft/test/driven-cores";
+export { commands } from "@coterie/consensus-suites/test/driven-cores";
 export type Member = AnyMember<Body>;
 export type Envelope = AnyEnvelope<Body>;
 

@@ -22,7 +22,7 @@ export const drillBugs: readonly PlantedBug[] = [
   {
     name: "close-without-handover",
     what: "A leader closes without handing over, so its group must elect another one.",
-    file: new URL("../../../../protocols/raft/src/node/member.ts", import.meta.url),
+    file: new URL("../../../../foundation/replication/src/node/member.ts", import.meta.url),
     find: "await this.#stepAside();",
     replace: "",
     withinSeeds: 40,

@@ -6,7 +6,7 @@ import { createMembership, withSeedLookup } from "@coterie/gossip";
 import { createHost, type Host, OutdatedFolderError } from "@coterie/host";
 import { PartStack, useMiddleware } from "@coterie/host/internal";
 import { errorText, openLog, refuseUnknown } from "@coterie/node-kit";
-import { consensusOptionNames } from "@coterie/raft/internal/leader";
+import { consensusOptionNames } from "@coterie/replication";
 import { closedLinks } from "@coterie/server-shell/internal";
 import { memoryDisk } from "@coterie/storage";
 import { InsecureAddressError, keysFromSecrets } from "@coterie/transport";

@@ -4,7 +4,7 @@ import { PartStack } from "@coterie/host/internal";
 import { hastenFirstElection } from "@coterie/log-engine";
 import { Deadline, endsWithin, errorText } from "@coterie/node-kit";
 import type { RaftGroups } from "@coterie/raft";
-import { committedLogOf, refuseForwarded } from "@coterie/raft/internal/leader";
+import { committedLogOf, refuseForwarded } from "@coterie/replication";
 import type { Group } from "@coterie/server-shell/internal";
 import { addGroup } from "../peers/groups.ts";
 import { type JumpParts, NumberJump } from "../recovery/number-jump.ts";

@@ -3,7 +3,7 @@ import { type Host, withHost } from "@coterie/host";
 import { PartStack } from "@coterie/host/internal";
 import { requireHost } from "@coterie/node-kit";
 import { createRaftGroups, type RaftGroupsOptions } from "@coterie/raft";
-import { placeLeaders } from "@coterie/raft/internal";
+import { placeLeaders } from "@coterie/replication";
 import { type Group, onOwnView, openCalls } from "@coterie/server-shell/internal";
 import type { ClusterHandle } from "../cluster.ts";
 import { NodeMeter } from "../metrics/node-meter.ts";

@@ -1,4 +1,4 @@
-import { committedLogOf } from "@coterie/raft/internal/leader";
+import { committedLogOf } from "@coterie/replication";
 import { isAboutTokens, type RecordCommand, type RecordLog } from "../core/record.ts";
 import { changeTokens, noTokens, type TokenTable } from "../core/token-table.ts";
 

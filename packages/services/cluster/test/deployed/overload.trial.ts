@@ -2,7 +2,7 @@ import { simulatedDialer } from "@coterie/client-protocol/internal/testing";
 import { createMembership } from "@coterie/gossip";
 import { sleep } from "@coterie/host";
 import { defineWorkflow } from "@coterie/objects/workflows";
-import { burst, callersOf, linkOf, slowHost } from "@coterie/raft/test/loaded-group";
+import { burst, callersOf, linkOf, slowHost } from "@coterie/consensus-suites/test/loaded-group";
 import { answerSafely } from "@coterie/server-shell/internal/http";
 import { calmNetwork, World } from "@coterie/simulation";
 import { Replica } from "@coterie/state-machine";

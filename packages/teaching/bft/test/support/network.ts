@@ -7,7 +7,7 @@ import {
   type Position,
   Recovery,
 } from "@coterie/log-engine";
-import { recordsOf } from "@coterie/raft/test/driven-cores";
+import { recordsOf } from "@coterie/consensus-suites/test/driven-cores";
 import { FakeSignatures } from "../../simulation/fake-signatures.ts";
 import { BftCore, type BftCoreOptions } from "../../src/core/bft-core.ts";
 import type { BftEffect, Evidence } from "../../src/core/votes/evidence.ts";

@@ -1,7 +1,7 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import type { LogCase } from "@coterie/log-engine/contract";
-import type { MessageBody } from "../../../../src/consensus-protocol.ts";
-import { commands } from "../../driven-cores.ts";
+import type { MessageBody } from "@coterie/replication/test/internals";
+import { commands } from "../../test/support/driven-cores.ts";
 import { Table, type TriedCore } from "./table.ts";
 
 const ids = ["a", "b", "c"];

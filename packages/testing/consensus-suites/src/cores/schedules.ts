@@ -2,8 +2,8 @@ import { equal, notEqual, ok } from "node:assert/strict";
 import { type NodeId, type Random, seededRandom } from "@coterie/host";
 import { EntryKind } from "@coterie/log-engine";
 import type { LogCase } from "@coterie/log-engine/contract";
-import type { MessageBody } from "../../../../src/consensus-protocol.ts";
-import type { CoresOptions, Member } from "../../driven-cores.ts";
+import type { MessageBody } from "@coterie/replication/test/internals";
+import type { CoresOptions, Member } from "../../test/support/driven-cores.ts";
 import { Table, type TriedCore } from "./table.ts";
 
 const ids = ["a", "b", "c"];

@@ -1,5 +1,5 @@
-import type { MessageBody } from "../../../../src/consensus-protocol.ts";
-import { Cores, type CoresOptions, type Envelope, type MakeCore } from "../../driven-cores.ts";
+import type { MessageBody } from "@coterie/replication/test/internals";
+import { Cores, type CoresOptions, type Envelope, type MakeCore } from "../../test/support/driven-cores.ts";
 
 /** The core under test. */
 export interface TriedCore<Body extends MessageBody> {

@@ -9,8 +9,8 @@ import {
   shuffle,
   type World,
 } from "@coterie/simulation";
-import type { ConsensusOptions } from "../../../../src/node/consensus-options.ts";
-import { smallJournal } from "../../small-journal.ts";
+import type { ConsensusOptions } from "@coterie/replication";
+import { smallJournal } from "../../test/support/small-journal.ts";
 import type { Tried } from "../consensus-suites.ts";
 import { allowed, type BankMember, type Change, type Command, mistakes, type View } from "./changes.ts";
 

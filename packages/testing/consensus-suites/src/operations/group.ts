@@ -2,7 +2,7 @@
 import type { Host, NodeId } from "@coterie/host";
 import type { FirstMembers, LeaderInspection, Member, Members } from "@coterie/log-engine";
 import type { Invariant, Stage, World } from "@coterie/simulation";
-import type { ConsensusGroupsHandle } from "../../../../src/node/consensus-groups.ts";
+import type { ConsensusGroupsHandle } from "@coterie/replication";
 import { leaderInvariants } from "../invariants.ts";
 import { lists, mayCommit, mayElect } from "../quorums.ts";
 import type { Inspectable } from "../watch.ts";

@@ -2,9 +2,7 @@ import type { Host, NodeId, Random, Wait } from "@coterie/host";
 import type { ConsensusHandle } from "@coterie/log-engine";
 import { type Operation, pick, type Settings, type Stage, type World } from "@coterie/simulation";
 import type { Disk } from "@coterie/storage";
-import type { ConsensusGroupsHandle, ConsensusGroupsOptions } from "../../../../src/node/consensus-groups.ts";
-import type { ConsensusOptions } from "../../../../src/node/consensus-options.ts";
-import type { QuorumRecovery } from "../../../../src/node/recovery/recover-quorum.ts";
+import type { ConsensusGroupsHandle, ConsensusGroupsOptions, ConsensusOptions, QuorumRecovery } from "@coterie/replication";
 import { type Copy, type Folder, type Founding, Group, isWitness, type Running } from "./group.ts";
 import { rowsMachine, type Written } from "./rows.ts";
 

@@ -13,11 +13,8 @@ import {
   sizeOf,
   type Written,
 } from "@coterie/log-engine";
-import type { MessageBody } from "../../src/consensus-protocol.ts";
-import type { LeaderCore } from "../../src/core/leader-core.ts";
-import { defaultLeaderOptions, type LeaderOptions } from "../../src/core/leader-options.ts";
-import type { LeaderEffect, LeaderMessage } from "../../src/core/replication-state.ts";
-import { HardState } from "../../src/gen/leader.ts";
+import type { MessageBody } from "@coterie/replication/test/internals";
+import { defaultLeaderOptions, HardState, type LeaderCore, type LeaderEffect, type LeaderMessage, type LeaderOptions } from "@coterie/replication";
 
 type Effect<Body> = LogCoreEffect<LeaderMessage<Body>, LeaderEffect>;
 

@@ -1,7 +1,7 @@
 // The four rules of folders, on cores without a host.
 import { Configuration, EntryKind } from "@coterie/log-engine";
 import test from "ava";
-import { commands } from "./cores.ts";
+import { commands } from "./driven-cores.ts";
 import { RunningCores, voters } from "./running-cores.ts";
 import { entry } from "./single-messages.ts";
 

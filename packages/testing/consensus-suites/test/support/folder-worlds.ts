@@ -1,6 +1,6 @@
 import { simulate } from "@coterie/simulation";
 import test from "ava";
-import { foldersSuite, historiesSuite, hostsSuite } from "./contract/operations/suites.ts";
+import { foldersSuite, historiesSuite, hostsSuite } from "../../src/operations/suites.ts";
 
 /** Runs the first worlds of the suites that replace folders. For more, run `npm run simulate`. */
 export function testFolderWorlds(operated) {

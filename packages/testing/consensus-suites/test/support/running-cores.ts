@@ -1,4 +1,3 @@
-import { RaftCore } from "../../src/core/raft-core.ts";
 import { Cores } from "./driven-cores.ts";
 
 /** Cores that run on their own in virtual time. Members can stop, lose their disks, and return from a backup. */
@@ -11,7 +10,7 @@ export class RunningCores extends Cores {
   filter = (envelope) => envelope;
   #disks;
 
-  constructor(ids, options = {}, Core = RaftCore) {
+  constructor(ids, options, Core) {
     const disks = {};
     super(
       (given, random, recovered, now) => {

@@ -1,10 +1,6 @@
 // Cores that a test gives one handwritten message at a time.
 import { Configuration, EntryKind } from "@coterie/log-engine";
-import { RunningCores, voters } from "./running-cores.ts";
-
-/** a leads term 1, and all members have committed its first entry. */
-export const led = (options = {}) =>
-  new RunningCores(["a", "b", "c"], { marksFolder: true, ...options }).start();
+import { voters } from "./running-cores.ts";
 
 /** Gives a member one message, and returns the messages that it sends, by kind. */
 export function tell(cores, from, to, $case, value, more = {}) {

@@ -1,6 +1,6 @@
 import type { NodeId } from "@coterie/host";
 import { votersExcept } from "@coterie/log-engine";
-import { becomeFollower, countVotes, leaderIsAlive, mayCampaign } from "@coterie/raft/internal/leader";
+import { becomeFollower, countVotes, leaderIsAlive, mayCampaign } from "@coterie/replication";
 import type { Polled } from "../../gen/paxos.ts";
 import { prepare } from "./prepare.ts";
 import type { State } from "./state.ts";

@@ -7,7 +7,7 @@ import {
   type LeaderOptions,
   leaderIsAlive,
   mayCampaign,
-} from "@coterie/raft/internal/leader";
+} from "@coterie/replication";
 import * as errors from "../../errors.ts";
 import { onPoll, onPolled, poll } from "./election.ts";
 import {

@@ -1,6 +1,6 @@
 import type { NodeId } from "@coterie/host";
 import { LogReader, type Members } from "@coterie/log-engine";
-import { MemberState } from "@coterie/raft/internal/leader";
+import { MemberState } from "@coterie/replication";
 import type { Message } from "../../gen/paxos.ts";
 
 export type Body = NonNullable<Message["body"]>;

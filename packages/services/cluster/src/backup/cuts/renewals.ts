@@ -1,4 +1,4 @@
-import { committedLogOf } from "@coterie/raft/internal/leader";
+import { committedLogOf } from "@coterie/replication";
 import type { Group } from "@coterie/server-shell/internal";
 
 const entriesMax = 256;

@@ -4,7 +4,7 @@ import { type Host, sleep } from "@coterie/host";
 import { type Entry, EntryKind, inTurns, logStart, type Position, type StateCopy } from "@coterie/log-engine";
 import { inPieces } from "@coterie/log-engine/internal";
 import type { RaftGroupsHandle } from "@coterie/raft";
-import { fillLog } from "@coterie/raft/internal/leader";
+import { fillLog } from "@coterie/replication";
 import { Replica } from "@coterie/state-machine";
 import { isDamage, openSnapshots, type SnapshotStore } from "@coterie/storage";
 import { ClusterBackupError } from "../../errors.ts";

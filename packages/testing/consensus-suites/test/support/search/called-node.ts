@@ -1,7 +1,5 @@
 import { demand } from "@coterie/test-support/search/search";
-import { postponedCampaignAt } from "../../../src/core/election/election-timeout.ts";
-import { earlyCampaignAt } from "../../../src/core/election/suspicion.ts";
-import { rollCallAt } from "../../../src/core/folders/roll-call.ts";
+import { earlyCampaignAt, postponedCampaignAt, rollCallAt } from "@coterie/replication/test/internals";
 import { MemberNode } from "./member-node.ts";
 
 const deadlines = {

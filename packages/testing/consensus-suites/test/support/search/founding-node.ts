@@ -1,6 +1,6 @@
 // The steps of a founding or an adoption. A skipped step needs several lost folders at the right moments to show in a log.
 import { demand } from "@coterie/test-support/search/search";
-import { Standing } from "../../../src/gen/leader.ts";
+import { Standing } from "@coterie/replication/test/internals";
 import { CheckedNode } from "./checked-node.ts";
 
 const idsOf = ({ configuration: { voters, outgoing } }) => [...voters, ...outgoing].map(({ id }) => id);

@@ -1,9 +1,8 @@
 import { logStart, Recovery } from "@coterie/log-engine";
 import { demand } from "@coterie/test-support/search/search";
 import { fixedRandom, SearchedNode } from "@coterie/test-support/search/searched-node";
-import { logIdOf } from "../../../src/core/folders/charter.ts";
-import { rollCallAt } from "../../../src/core/folders/roll-call.ts";
-import { defaultLeaderOptions, HardState } from "../../../src/leader.ts";
+import { logIdOf, rollCallAt } from "@coterie/replication/test/internals";
+import { defaultLeaderOptions, HardState } from "@coterie/replication";
 import { recordsOf } from "../driven-cores.ts";
 import { nameOf, withoutData } from "./names.ts";
 import { quorumsOf } from "./quorums.ts";

@@ -1,6 +1,6 @@
 // The steps of the proofs for reads and leases. Each concerns one node and its own clock, so the walks need no common time.
 import { demand } from "@coterie/test-support/search/search";
-import { freshAt, leaseIndex } from "../../../src/core/reads/local-reads.ts";
+import { freshAt, leaseIndex } from "@coterie/replication/test/internals";
 import { FoundingNode } from "./founding-node.ts";
 import { campaigning, electionTimeoutMs } from "./member-node.ts";
 import { lists, mayCommit, mayElect, quorumsOf } from "./quorums.ts";

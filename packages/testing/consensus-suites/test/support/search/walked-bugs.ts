@@ -1,4 +1,4 @@
-const core = "../../../src/core/";
+const core = "../../../../../foundation/replication/src/core/";
 const engine = "../../../../../foundation/log-engine/src/core/";
 
 /** For each file, the rows `[name, find, replace]`. */

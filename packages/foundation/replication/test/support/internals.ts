@@ -1,0 +1,26 @@
+// Tests that need an election live with a protocol. They reach the parts of this package here.
+export type { MessageBody } from "../../src/consensus-protocol.ts";
+export { postponedCampaignAt } from "../../src/core/election/election-timeout.ts";
+export { earlyCampaignAt } from "../../src/core/election/suspicion.ts";
+export { withoutRecovery, withRecovery } from "../../src/core/fingerprint.ts";
+export { groupIdOf, logIdOf } from "../../src/core/folders/charter.ts";
+export { rollCallAt } from "../../src/core/folders/roll-call.ts";
+export { judgeDisagreement } from "../../src/core/membership/disagreement.ts";
+export { isFromBeforeRecovery } from "../../src/core/membership/recovered-group.ts";
+export { Proposals } from "../../src/core/proposals/pending-proposals.ts";
+export { Forwarding } from "../../src/core/proposals/proposal-forwarding.ts";
+export { Quiescence } from "../../src/core/quiescence-state.ts";
+export { Freshness } from "../../src/core/reads/freshness.ts";
+export { freshAt, leaseIndex } from "../../src/core/reads/local-reads.ts";
+export { Reads } from "../../src/core/reads/pending-reads.ts";
+export { QuorumReads } from "../../src/core/reads/quorum-reads.ts";
+export { Lease } from "../../src/core/reads/read-lease.ts";
+export { Progress } from "../../src/core/replication/progress.ts";
+export { HeldCharter, Standing } from "../../src/gen/leader.ts";
+export { earlierId } from "../../src/legacy/birth.ts";
+export { ConsensusChecks } from "../../src/node/consensus-options.ts";
+export { LeadershipTransfers } from "../../src/node/leadership-transfers.ts";
+export { MemberHealth } from "../../src/node/member-health.ts";
+export { Membership } from "../../src/node/membership/member-changes.ts";
+export { RemovalNotice } from "../../src/node/membership/removal-notice.ts";
+export { ElectionsWarning, NoLeaderWarning } from "../../src/node/operator-warnings.ts";

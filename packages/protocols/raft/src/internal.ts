@@ -1,1 +1,0 @@
-export { placeLeaders } from "./node/consensus-groups.ts";
