@@ -2,7 +2,7 @@ import { folderOwner, lockFolder } from "@coterie/host";
 import { GroupStateError } from "@coterie/log-engine";
 import type { QuorumRecoveryReport } from "@coterie/raft";
 import { type RecoverOptions, recoveryWarning, table } from "@coterie/server/internal";
-import { recoverNode } from "@coterie/server-shell/internal";
+import { recoverNode } from "@coterie/service-kit/internal/node";
 import { fileDisk } from "@coterie/storage";
 import { groupName, locksGroupName, placeOf, protocols, storedConsensus } from "../node/consensus.ts";
 

@@ -9,7 +9,7 @@ import {
   type Locks,
   Problem,
   timeoutMsOf,
-} from "@coterie/server-shell/internal/http";
+} from "@coterie/service-kit/internal/http-api";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import type { Members } from "../node/members.ts";
 import type { ReplicatedStore } from "../node/replicated-store.ts";
@@ -70,7 +70,7 @@ function requestOf(
   };
 }
 
-/** Adds the routes of `@coterie/server-shell/internal/http` for keys, locks and members. */
+/** Adds the routes of `@coterie/service-kit/internal/http-api` for keys, locks and members. */
 export function mountApi(server: FastifyInstance, store: ReplicatedStore, parts: ApiParts): void {
   const locks = parts.locks && { held: new HeldLocks(parts.locks.host), open: () => parts.locks!.locks };
   const members = parts.members && apiMembers(parts.members);

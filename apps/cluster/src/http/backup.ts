@@ -1,5 +1,5 @@
 import { Readable } from "node:stream";
-import { Problem, timeoutMsOf } from "@coterie/server-shell/internal/http";
+import { Problem, timeoutMsOf } from "@coterie/service-kit/internal/http-api";
 import type { FastifyInstance } from "fastify";
 import { type Entry, Fill } from "../gen/store.ts";
 import type { ReplicatedStore } from "../node/replicated-store.ts";

@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import { type Endpoint, SettingsError } from "@coterie/server/internal";
-import { Problem, queryOf } from "@coterie/server-shell/internal/http";
+import { Problem, queryOf } from "@coterie/service-kit/internal/http-api";
 import Fastify, {
   type FastifyBaseLogger,
   type FastifyError,

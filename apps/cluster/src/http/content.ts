@@ -1,4 +1,4 @@
-import { type ApiRequest, Problem } from "@coterie/server-shell/internal/http";
+import { type ApiRequest, Problem } from "@coterie/service-kit/internal/http-api";
 
 const plainBytes = "application/octet-stream";
 /** The content type of forms. `curl -d` sends it for any data, so it is not stored. */

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { Problem } from "@coterie/server-shell/internal/http";
+import { Problem } from "@coterie/service-kit/internal/http-api";
 import type { FastifyInstance } from "fastify";
 
 /** A write that finds no majority fails after five seconds. Docker kills a process ten seconds after SIGTERM. */

@@ -1,4 +1,4 @@
-import { type ApiKeys, Problem, type Write, type WriteResult } from "@coterie/server-shell/internal/http";
+import { type ApiKeys, Problem, type Write, type WriteResult } from "@coterie/service-kit/internal/http-api";
 import type { Command, Condition, Outcome } from "../gen/store.ts";
 import type { ReplicatedStore } from "../node/replicated-store.ts";
 import { keyBytesMax } from "../store/limits.ts";

@@ -9,7 +9,7 @@ import {
   measureGroup,
   measureRoundTrips,
   type OpenGroups,
-} from "@coterie/server-shell/internal";
+} from "@coterie/service-kit/internal/node";
 import { type Counter, collectDefaultMetrics, Registry } from "prom-client";
 import type { ReplicatedStore } from "../node/replicated-store.ts";
 

@@ -1,5 +1,5 @@
 import { refusalOf } from "@coterie/node-kit/web-server";
-import { Problem } from "@coterie/server-shell/internal/http";
+import { Problem } from "@coterie/service-kit/internal/http-api";
 import type { FastifyBaseLogger, FastifyInstance, FastifyRequest } from "fastify";
 import { restoringMessage } from "../errors.ts";
 import type { Members } from "../node/members.ts";

@@ -1,7 +1,7 @@
 import { type Coordination, createCoordination } from "@coterie/coordination";
 import type { Host } from "@coterie/host";
 import { hastenFirstElection } from "@coterie/log-engine";
-import type { Group, RunningNode } from "@coterie/server-shell/internal";
+import type { Group, RunningNode } from "@coterie/service-kit/internal/node";
 import type { Logger } from "pino";
 import { heartbeatIntervalMs, locksGroupName, protocols } from "./consensus.ts";
 import { followMembers } from "./leader-tasks.ts";

@@ -2,7 +2,7 @@ import type { Membership } from "@coterie/gossip";
 import type { Host } from "@coterie/host";
 import { MembersChangeError, NotLeaderError, TimeoutError } from "@coterie/log-engine";
 import type { MemberView } from "@coterie/server/internal";
-import { changeMembers, type MemberChange } from "@coterie/service-blocks/internal";
+import { changeMembers, type MemberChange } from "@coterie/service-kit/internal";
 import {
   CallTimeoutError,
   createRpc,

@@ -1,6 +1,6 @@
 // Composes one node of the demo. It creates a host, and opens gossip and a replicated log on it. The protocols share the host's
 // transport, disk and clock. ../lab/node/extension.ts adds vector clocks, CRDTs, two-phase commit and hashing to the same host.
-import { RunningNode } from "@coterie/server-shell/internal";
+import { RunningNode } from "@coterie/service-kit/internal/node";
 import type { Logger } from "pino";
 import { listen } from "../http/bare.ts";
 import { createMetrics, type Metrics } from "../http/metrics.ts";

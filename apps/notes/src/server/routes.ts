@@ -1,7 +1,7 @@
 import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
 import type { DocumentServer } from "@coterie/crdt-sync";
 import { readBody, refusalOf } from "@coterie/node-kit/web-server";
-import { decodeBody } from "@coterie/server-shell/internal/http";
+import { decodeBody } from "@coterie/service-kit/internal/http-api";
 import { ApiError, type Session } from "../api.ts";
 import { type Accounts, type Secret, sessionMs } from "./accounts.ts";
 import type { Lists } from "./lists.ts";

@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { parseExactJson } from "@coterie/node-kit";
 import { isFromPage, readBody } from "@coterie/node-kit/web-server";
-import { decodeBody } from "@coterie/server-shell/internal/http";
+import { decodeBody } from "@coterie/service-kit/internal/http-api";
 import type { Calls, ServerCall } from "./calls.ts";
 import { type StatusName, statusNames } from "./grpc/status.ts";
 

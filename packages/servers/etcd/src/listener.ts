@@ -1,7 +1,7 @@
 import { createServer as createHttpServer, type RequestListener } from "node:http";
 import { createServer, type Socket } from "node:net";
 import { createServer as createTlsServer, type TLSSocket } from "node:tls";
-import type { ListenerCertificates } from "@coterie/server-shell/internal";
+import type { ListenerCertificates } from "@coterie/service-kit/internal/node";
 import type { Admission } from "./admission.ts";
 import type { Call } from "./grpc/call.ts";
 import { Connection } from "./grpc/connection.ts";

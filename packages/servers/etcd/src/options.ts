@@ -1,5 +1,5 @@
 import type { OptionTable } from "@coterie/node-kit";
-import type { ListenerTls } from "@coterie/server-shell/internal";
+import type { ListenerTls } from "@coterie/service-kit/internal/node";
 
 /** Certificate and private key for TLS, each in PEM. */
 export interface TlsOptions extends ListenerTls {

@@ -2,7 +2,7 @@ import type { RequestListener } from "node:http";
 import { networkInterfaces } from "node:os";
 import type { Closable, Host } from "@coterie/host";
 import { chooseOptions, closable, requireHost } from "@coterie/node-kit";
-import { ListenerCertificates } from "@coterie/server-shell/internal";
+import { ListenerCertificates } from "@coterie/service-kit/internal/node";
 import type { Store } from "@coterie/store";
 import { addAuth } from "./access/auth.ts";
 import { Admission } from "./admission.ts";

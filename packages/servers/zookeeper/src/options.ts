@@ -1,7 +1,7 @@
 import type { Host, NodeId } from "@coterie/host";
 import type { FollowedLog, LogOptions } from "@coterie/log-engine";
 import { type Chosen, chooseOptions, type OptionTable } from "@coterie/node-kit";
-import type { ListenerTls } from "@coterie/server-shell/internal";
+import type { ListenerTls } from "@coterie/service-kit/internal/node";
 import type { StateMachine } from "@coterie/state-machine";
 import type { Command, Result } from "./core/commands.ts";
 import { ZooKeeperOptionError } from "./errors.ts";

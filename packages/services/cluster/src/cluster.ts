@@ -6,7 +6,7 @@ import type { Membership } from "@coterie/gossip";
 import type { Host, NodeId, Wait } from "@coterie/host";
 import type { Definitions, Objects, ObjectsOptions } from "@coterie/objects";
 import type { Queues } from "@coterie/queue";
-import type { GroupStatus, NodeReport } from "@coterie/server-shell/internal";
+import type { GroupStatus, NodeReport } from "@coterie/service-kit/internal/node";
 import type { Store } from "@coterie/store";
 import type { TasksHandle } from "@coterie/tasks";
 import type { Change } from "./core/next-change.ts";

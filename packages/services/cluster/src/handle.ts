@@ -1,5 +1,5 @@
 // What the handles of a node and of a client have in common.
-import { drainMs } from "@coterie/client-protocol/internal";
+import { drainMs } from "@coterie/service-kit/internal/remote";
 import type { CoordinationNode } from "@coterie/coordination/internal";
 import { type Clock, type Host, TimeoutError, type Wait } from "@coterie/host";
 import { Deadline, errorText } from "@coterie/node-kit";

@@ -1,7 +1,7 @@
 import { systemClock } from "@coterie/host";
 import { errorText, refuseUnknown, warnOfSetting, withTimeLimit } from "@coterie/node-kit";
 import type { GroupsRecoveryReport } from "@coterie/raft";
-import { inStoppedNode } from "@coterie/server-shell/internal";
+import { inStoppedNode } from "@coterie/service-kit/internal/node";
 import { Archive } from "./backup/format/archive.ts";
 import { openBranches } from "./backup/format/branches.ts";
 import { timeText } from "./backup/format/times.ts";

@@ -1,7 +1,7 @@
 // What a program needs to use the services, so that it installs one package. `@coterie/cluster` and `@coterie/client` both
 // export this. If two services have the same name for a type, the name here begins with the service's.
 
-export { AccessDeniedError, ClusterChangedError, UnsupportedError } from "@coterie/client-protocol/internal";
+export { AccessDeniedError, ClusterChangedError, UnsupportedError } from "@coterie/service-kit/internal/remote";
 export {
   ConflictError,
   type Coordination,
@@ -108,7 +108,7 @@ export {
   type StandardSchema,
   type StreamEvent,
   type StreamStatus,
-} from "@coterie/service-blocks/internal";
+} from "@coterie/service-kit/internal";
 export {
   type Change as StoreChange,
   CompactedError,

@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import type { IncomingMessage } from "node:http";
 import { resolve } from "node:path";
 import type { Duplex } from "node:stream";
-import type { Carrier, Link } from "@coterie/client-protocol/internal";
+import type { Carrier, Link } from "@coterie/service-kit/internal/remote";
 import { folderOwner, StoppedError, sleep, systemClock, type Wait } from "@coterie/host";
 import { awaitsUpgrade } from "@coterie/host/internal";
 import { emitWarning, errorText } from "@coterie/node-kit";

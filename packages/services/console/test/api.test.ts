@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { type ClusterHandle, openCluster } from "@coterie/cluster";
-import { apiRoutes } from "@coterie/server-shell/internal/http";
+import { apiRoutes } from "@coterie/service-kit/internal/http-api";
 import test from "ava";
 import { type Access, createConsole } from "../src/index.ts";
 

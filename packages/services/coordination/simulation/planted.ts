@@ -60,7 +60,7 @@ export const planted: readonly PlantedBug[] = [
   bug(
     "holder-not-told",
     "The work is not aborted when its lease is over.",
-    "../../../foundation/service-blocks/src/sessions/lease-deadline.ts",
+    "../../service-kit/src/blocks/sessions/lease-deadline.ts",
     { find: "this.#clock.wake(until, this.#lapsed);", replace: "this.#clock.wake(until, () => {});" },
     "exclusion",
     60,

@@ -9,7 +9,7 @@ import {
   oneOf,
   optional,
   whole,
-} from "@coterie/client-protocol/internal/gateway";
+} from "@coterie/service-kit/internal/gateway";
 import { limits } from "./core/limits.ts";
 import type { Order, Question } from "./core/machine.ts";
 import type { Acl, Content } from "./core/state.ts";

@@ -1,8 +1,8 @@
 // Where the objects of a process get their store and their messages.
 
-import type { Link } from "@coterie/client-protocol/internal";
-import { Gateway } from "@coterie/client-protocol/internal/gateway";
-import { serveSimulated, simulatedLink } from "@coterie/client-protocol/internal/testing";
+import type { Link } from "@coterie/service-kit/internal/remote";
+import { Gateway } from "@coterie/service-kit/internal/gateway";
+import { serveSimulated, simulatedLink } from "@coterie/service-kit/internal/testing";
 import { type Host, type NodeId, withHost } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
 import { createStore, type Store } from "@coterie/store";

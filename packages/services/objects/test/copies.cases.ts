@@ -20,7 +20,7 @@ test("copies: definitions, errors and functions of another copy work", async (t)
     alias: {
       "@coterie/host": "@coterie/node-kit",
       "@coterie/host/internal": import.meta.resolve("@coterie/host/internal"),
-      "@coterie/service-blocks/internal": import.meta.resolve("@coterie/service-blocks/internal"),
+      "@coterie/service-kit/internal": import.meta.resolve("@coterie/service-kit/internal"),
     },
     external: ["file:*"],
     ...{ bundle: true, write: false, format: "esm", platform: "node", conditions: ["@coterie/source"] },
@@ -29,7 +29,7 @@ test("copies: definitions, errors and functions of another copy work", async (t)
   t.not(copy.StepFailedError, StepFailedError);
   // The bundle leaves out the package of this class.
   const other = await import(
-    new URL("jobs/non-retryable.ts?copy", import.meta.resolve("@coterie/service-blocks/internal")).href
+    new URL("jobs/non-retryable.ts?copy", import.meta.resolve("@coterie/service-kit/internal")).href
   );
   t.not(other.NonRetryableError, NonRetryableError);
   let attempts = 0;

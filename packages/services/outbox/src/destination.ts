@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { type Clock, OptionError, type Wait } from "@coterie/host";
 import { isError } from "@coterie/node-kit";
 import type { PutOptions, QueueOptions, Queues } from "@coterie/queue";
-import { continuing, keyedBy, rawInput } from "@coterie/service-blocks/internal";
+import { continuing, keyedBy, rawInput } from "@coterie/service-kit/internal";
 import { bodyOf, type Row } from "./table.ts";
 
 /** Where a relay delivers to: the result of `cluster.services(["queues", "tasks"])`, for instance. */

@@ -1,6 +1,6 @@
 import { OptionError } from "@coterie/host";
 import { isDate, type OptionTable, refuseUnknown } from "@coterie/node-kit";
-import { checkTags } from "@coterie/service-blocks/internal";
+import { checkTags } from "@coterie/service-kit/internal";
 
 export interface OutboxOptions {
   /**

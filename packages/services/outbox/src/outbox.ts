@@ -5,7 +5,7 @@ import {
   parseInput,
   type StandardSchema,
   type TraceContext,
-} from "@coterie/service-blocks/internal";
+} from "@coterie/service-kit/internal";
 import type { Database, Statement } from "./database.ts";
 import type { Services } from "./destination.ts";
 import {

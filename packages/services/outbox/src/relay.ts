@@ -1,7 +1,7 @@
 import { type Host, OptionError, StoppedError, TimeoutError, type Wait, withoutContext } from "@coterie/host";
 import { hookOf, type Poller } from "@coterie/host/internal";
 import { type Chosen, chooseOptions, endsWithin, guarded } from "@coterie/node-kit";
-import { ChangeWaiter } from "@coterie/service-blocks/internal";
+import { ChangeWaiter } from "@coterie/service-kit/internal";
 import { Destination, isUnreachable, type Services } from "./destination.ts";
 import { OutboxDeliveryError, OutboxDuplicateError } from "./errors.ts";
 import { type RelayOptions, relayTable } from "./options.ts";

@@ -1,4 +1,4 @@
-import { type TraceContext, validTraceContext } from "@coterie/service-blocks/internal";
+import { type TraceContext, validTraceContext } from "@coterie/service-kit/internal";
 import { values } from "@coterie/state-machine";
 import { BlockedKeys, isMarkedKey } from "./blocked-keys.ts";
 import type { Database, Dialect, Rows, Statement } from "./database.ts";

@@ -1,5 +1,5 @@
-import { type Access, Gateway } from "@coterie/client-protocol/internal/gateway";
-import { serveSimulated, simulatedLink } from "@coterie/client-protocol/internal/testing";
+import { type Access, Gateway } from "@coterie/service-kit/internal/gateway";
+import { serveSimulated, simulatedLink } from "@coterie/service-kit/internal/testing";
 import type { Host, NodeId } from "@coterie/host";
 import type { Queues } from "../src/index.ts";
 import {

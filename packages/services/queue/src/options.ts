@@ -1,8 +1,8 @@
 import { type Host, type NodeId, OptionError, type Wait } from "@coterie/host";
 import type { FollowedLog, ReadOptions } from "@coterie/log-engine";
 import { chooseOptions, isDate, isError, type OptionTable, refuseUnknown } from "@coterie/node-kit";
-import type * as kit from "@coterie/service-blocks/internal";
-import { checkTags } from "@coterie/service-blocks/internal";
+import type * as kit from "@coterie/service-kit/internal";
+import { checkTags } from "@coterie/service-kit/internal";
 import type { Answer, Command, Query, Result } from "./core/commands.ts";
 import { historyLimits } from "./core/history/life.ts";
 import type { MessageState } from "./core/inspection.ts";

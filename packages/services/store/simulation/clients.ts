@@ -1,5 +1,5 @@
-import { Gateway } from "@coterie/client-protocol/internal/gateway";
-import { serveSimulated, simulatedLink } from "@coterie/client-protocol/internal/testing";
+import { Gateway } from "@coterie/service-kit/internal/gateway";
+import { serveSimulated, simulatedLink } from "@coterie/service-kit/internal/testing";
 import { type Host, type NodeId, sleep } from "@coterie/host";
 import type { Invariant, Settings, Suite } from "@coterie/simulation";
 import type { StoreNode } from "../src/node/store-node.ts";

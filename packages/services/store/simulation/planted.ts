@@ -41,7 +41,7 @@ export const planted: readonly PlantedBug[] = [
   bug(
     "lease-for-ever",
     "writes no tick when a lease is due",
-    "../../../foundation/service-blocks/src/log-clock.ts",
+    "../../service-kit/src/blocks/log-clock.ts",
     "await log.propose(tick, { signal });",
     "void signal;",
     10,

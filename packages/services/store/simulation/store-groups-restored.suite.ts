@@ -1,4 +1,4 @@
-import { awaitsVote } from "@coterie/service-blocks/internal";
+import { awaitsVote } from "@coterie/service-kit/internal";
 import type { Shards } from "../src/node/shards/shards.ts";
 import type { Member } from "./member.ts";
 import { faults } from "./moves.ts";

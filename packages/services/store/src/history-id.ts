@@ -1,4 +1,4 @@
-import { publicMarkOf } from "@coterie/client-protocol/internal";
+import { publicMarkOf } from "@coterie/service-kit/internal/remote";
 import type { Host, Wait } from "@coterie/host";
 import { asRunningWork } from "@coterie/node-kit";
 import { StoreOptionError } from "./errors.ts";

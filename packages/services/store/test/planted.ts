@@ -3,7 +3,7 @@ export const planted = [
   {
     name: "unsynced-inbox-file",
     what: "gives a receipt for a file that is not synced",
-    file: "../../foundation/disk-state/src/inbox.ts",
+    file: "../service-kit/src/disk-state/inbox.ts",
     find: "file.sync()",
     replace: "Promise.resolve()",
     test: "test/disk/catch-up.cases.ts",
@@ -35,7 +35,7 @@ export const planted = [
   {
     name: "unsynced-ready-state",
     what: "does not sync the name of a complete new state",
-    file: "../../foundation/disk-state/src/state-files.ts",
+    file: "../service-kit/src/disk-state/state-files.ts",
     find: "state.\n    await this.#syncFolder()",
     replace: "state.\n    await Promise.resolve()",
     test: "test/disk/files.cases.ts",

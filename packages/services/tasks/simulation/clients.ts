@@ -1,6 +1,6 @@
-import type { Link } from "@coterie/client-protocol/internal";
-import { type Access, Gateway } from "@coterie/client-protocol/internal/gateway";
-import { serveSimulated, simulatedLink } from "@coterie/client-protocol/internal/testing";
+import type { Link } from "@coterie/service-kit/internal/remote";
+import { type Access, Gateway } from "@coterie/service-kit/internal/gateway";
+import { serveSimulated, simulatedLink } from "@coterie/service-kit/internal/testing";
 import type { Host, NodeId } from "@coterie/host";
 import type { Queues } from "@coterie/queue";
 import { queuesMethods, remoteQueues } from "@coterie/queue/internal/remote";

@@ -1,7 +1,7 @@
 import { OptionError, type Storable, type Wait } from "@coterie/host";
 import type { NoFaults } from "@coterie/node-kit";
 import type { PutOptions, QueueOptions } from "@coterie/queue";
-import { isStandardSchema, parseInput, type StandardSchema } from "@coterie/service-blocks/internal";
+import { isStandardSchema, parseInput, type StandardSchema } from "@coterie/service-kit/internal";
 import { knownOptions } from "./known-options.ts";
 import { checkOptions, type FailedTaskContext, type ScheduleOptions } from "./options.ts";
 

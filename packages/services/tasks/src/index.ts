@@ -13,7 +13,7 @@ export {
   type StandardSchema,
   type StreamEvent,
   type StreamStatus,
-} from "@coterie/service-blocks/internal";
+} from "@coterie/service-kit/internal";
 export type { AddedTask, ChildResult } from "./adding/flows.ts";
 export type { AddAllOptions } from "./adding/task-producer.ts";
 export { type Act, type Balancer, createBalancer } from "./assignment/balancer.ts";

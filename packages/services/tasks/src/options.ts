@@ -1,7 +1,7 @@
 import { type Host, OptionError, type Wait } from "@coterie/host";
 import { type Chosen, chooseOptions, type OptionTable } from "@coterie/node-kit";
 import type { Delivery, NotifyOptions, Queues } from "@coterie/queue";
-import { checkTags } from "@coterie/service-blocks/internal";
+import { checkTags } from "@coterie/service-kit/internal";
 import type { Policy } from "./assignment/policies.ts";
 import type { TaskFailedError } from "./errors.ts";
 

@@ -1,5 +1,5 @@
 import { type Clock, OptionError, withoutContext } from "@coterie/host";
-import { ChangeWaiter } from "@coterie/service-blocks/internal";
+import { ChangeWaiter } from "@coterie/service-kit/internal";
 import { values } from "@coterie/state-machine";
 
 /** Large reports are sent less often, so that one job cannot fill the log. */

@@ -3,7 +3,7 @@ import { hookOf, ownHandler } from "@coterie/host/internal";
 import { Deadline, errorText } from "@coterie/node-kit";
 import type { Consumer, Delivery, PutOptions, Queue, QueueOptions, Queues } from "@coterie/queue";
 import { NamedQueue } from "@coterie/queue/internal";
-import { type StreamEvent, traceOption } from "@coterie/service-blocks/internal";
+import { type StreamEvent, traceOption } from "@coterie/service-kit/internal";
 import type { AddedTask } from "./adding/flows.ts";
 import { type AddAllOptions, TaskProducer } from "./adding/task-producer.ts";
 import type { Assigner } from "./assignment/assigner.ts";

@@ -2,7 +2,7 @@ import { type Clock, OptionError, type Wait } from "@coterie/host";
 import { Deadline, isDate } from "@coterie/node-kit";
 import type { Counts, ListMessagesOptions, MessageInfo, Queue, Queues } from "@coterie/queue";
 import { dueDate } from "@coterie/queue/internal";
-import type { OwningRun, TraceContext } from "@coterie/service-blocks/internal";
+import type { OwningRun, TraceContext } from "@coterie/service-kit/internal";
 import { openQueue } from "./queues/open-queue.ts";
 import { ignoreMissing } from "./queues/queue-tail.ts";
 

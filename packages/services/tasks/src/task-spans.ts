@@ -5,7 +5,7 @@ import {
   type Span,
   type SpanAttributes,
   type TraceContext,
-} from "@coterie/service-blocks/internal";
+} from "@coterie/service-kit/internal";
 import type { TaskMessage } from "./stored-tasks.ts";
 
 function attributesOf(operation: "send" | "process", name: string | undefined): SpanAttributes {

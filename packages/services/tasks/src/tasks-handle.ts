@@ -1,7 +1,7 @@
 import type { Storable, Wait } from "@coterie/host";
 import type { NoFaults } from "@coterie/node-kit";
 import type { Consumer, PutOptions } from "@coterie/queue";
-import type { OutputStream, StreamEvent } from "@coterie/service-blocks/internal";
+import type { OutputStream, StreamEvent } from "@coterie/service-kit/internal";
 import type { AddedTask } from "./adding/flows.ts";
 import type { AddAllOptions } from "./adding/task-producer.ts";
 import type {

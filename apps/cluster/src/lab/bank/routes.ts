@@ -1,6 +1,6 @@
 import { OptionError } from "@coterie/host";
 import { parseExactJson } from "@coterie/node-kit";
-import { decodeBody, Problem, timeoutMsOf } from "@coterie/server-shell/internal/http";
+import { decodeBody, Problem, timeoutMsOf } from "@coterie/service-kit/internal/http-api";
 import type { FastifyInstance } from "fastify";
 import { StoreUnavailableError } from "../../errors.ts";
 import type { Bank } from "./bank.ts";

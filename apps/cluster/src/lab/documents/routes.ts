@@ -1,5 +1,5 @@
 import { CrdtError } from "@coterie/crdt";
-import { Problem, wholeNumber } from "@coterie/server-shell/internal/http";
+import { Problem, wholeNumber } from "@coterie/service-kit/internal/http-api";
 import type { FastifyInstance, FastifyReply } from "fastify";
 import { decodeExchanged, encodeExchanged } from "../page/documents/shared-texts.ts";
 import type { Documents } from "./documents.ts";

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { Worker } from "node:worker_threads";
-import { Problem } from "@coterie/server-shell/internal/http";
+import { Problem } from "@coterie/service-kit/internal/http-api";
 
 /** The demo cannot import this program: it is not published, and its playground imports the demo's drawings. */
 const program = join(import.meta.dirname, "../../../../docs/src/on-request/worker.ts");

@@ -1,5 +1,5 @@
 import { extname } from "node:path";
-import { Problem } from "@coterie/server-shell/internal/http";
+import { Problem } from "@coterie/service-kit/internal/http-api";
 import type { FastifyInstance } from "fastify";
 import type { CloneSite } from "./clone-site.ts";
 import { installedDocument } from "./installed-docs.ts";

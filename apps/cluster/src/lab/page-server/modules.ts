@@ -3,7 +3,7 @@ import { readFile } from "node:fs/promises";
 import * as module from "node:module";
 import { dirname, extname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
-import { Problem } from "@coterie/server-shell/internal/http";
+import { Problem } from "@coterie/service-kit/internal/http-api";
 import type { FastifyInstance } from "fastify";
 
 /** The packages of this project that the page uses. Their files are served without a build. */

@@ -1,4 +1,4 @@
-import { consistencyOf, timeoutMsOf } from "@coterie/server-shell/internal/http";
+import { consistencyOf, timeoutMsOf } from "@coterie/service-kit/internal/http-api";
 import type { FastifyInstance } from "fastify";
 import type { Entry } from "../../gen/store.ts";
 import { headersOf } from "../../http/content.ts";

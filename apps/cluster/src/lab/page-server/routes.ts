@@ -1,4 +1,4 @@
-import { Problem } from "@coterie/server-shell/internal/http";
+import { Problem } from "@coterie/service-kit/internal/http-api";
 import type { FastifyInstance } from "fastify";
 import type { PageContext } from "../../http/server.ts";
 import { loadPage } from "./assets.ts";

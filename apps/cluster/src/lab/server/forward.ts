@@ -1,4 +1,4 @@
-import { Problem } from "@coterie/server-shell/internal/http";
+import { Problem } from "@coterie/service-kit/internal/http-api";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
 /** Headers that are not forwarded: they describe the connection, or an encoding that `fetch` has already decoded. */

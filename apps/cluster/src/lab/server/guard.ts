@@ -1,6 +1,6 @@
 import { createHash, timingSafeEqual } from "node:crypto";
 import { FOREIGN_ORIGIN, isCrossOrigin, isLink, isLocalRequest } from "@coterie/node-kit/web-server";
-import { Problem } from "@coterie/server-shell/internal/http";
+import { Problem } from "@coterie/service-kit/internal/http-api";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
 const cookie = "coterie-token";

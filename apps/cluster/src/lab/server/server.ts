@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import type { AddressInfo } from "node:net";
 import { isLoopback } from "@coterie/node-kit/web-server";
 import { type Endpoint, RequestRefusedError, SettingsError } from "@coterie/server/internal";
-import { Problem, wholeNumber } from "@coterie/server-shell/internal/http";
+import { Problem, wholeNumber } from "@coterie/service-kit/internal/http-api";
 import type { FastifyInstance } from "fastify";
 import { NodeStartError } from "../../errors.ts";
 import { createBareServer, listen, refuseUnknownRoutes } from "../../http/bare.ts";

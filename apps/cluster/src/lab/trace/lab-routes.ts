@@ -1,4 +1,4 @@
-import { Problem } from "@coterie/server-shell/internal/http";
+import { Problem } from "@coterie/service-kit/internal/http-api";
 import type { FastifyInstance } from "fastify";
 import { askNode } from "../../client/ask-node.ts";
 import type { Member } from "../supervisor/member.ts";

@@ -1,6 +1,6 @@
 import { createRumors, type GossipChannel, type Membership } from "@coterie/gossip";
 import { type Host, jsonCodec } from "@coterie/host";
-import { Problem, wholeNumber } from "@coterie/server-shell/internal/http";
+import { Problem, wholeNumber } from "@coterie/service-kit/internal/http-api";
 import type { FastifyInstance } from "fastify";
 import type { MessageKind } from "./event.ts";
 import type { Trace } from "./trace.ts";

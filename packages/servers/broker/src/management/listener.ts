@@ -2,8 +2,8 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import { createServer as createSecureServer } from "node:https";
 import { BusyError, OptionError, StoppedError, TimeoutError } from "@coterie/host";
 import { chooseOptions, type OptionTable } from "@coterie/node-kit";
-import { listenOn } from "@coterie/server-shell/internal";
-import { decodeQuery } from "@coterie/server-shell/internal/http";
+import { listenOn } from "@coterie/service-kit/internal/node";
+import { decodeQuery } from "@coterie/service-kit/internal/http-api";
 import { BrokerOptionError, BrokerRefusedError } from "../errors.ts";
 import type { Broker } from "../node/broker.ts";
 import { secureOptions } from "../node/connections/tls.ts";

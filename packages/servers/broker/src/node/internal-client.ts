@@ -1,5 +1,5 @@
 import { type Clock, StoppedError, TimeoutError, type Wait, Waiting } from "@coterie/host";
-import { rethrowAfter } from "@coterie/service-blocks/internal";
+import { rethrowAfter } from "@coterie/service-kit/internal";
 import { type Arguments, type Method, type MethodName, methodBytes } from "../amqp/methods.ts";
 import type { Change } from "../core/access/records.ts";
 import { type Operation, operationBytes } from "../core/entries.ts";

@@ -1,4 +1,4 @@
-import { addProcessMetrics, MetricsText } from "@coterie/server-shell/internal";
+import { addProcessMetrics, MetricsText } from "@coterie/service-kit/internal/node";
 import type { Broker } from "./broker.ts";
 import { Server } from "./server.ts";
 

@@ -7,8 +7,8 @@ import {
   ListenerCertificates,
   type MetricsText,
   whyNotReady,
-} from "@coterie/server-shell/internal";
-import { LogClock } from "@coterie/service-blocks/internal";
+} from "@coterie/service-kit/internal/node";
+import { LogClock } from "@coterie/service-kit/internal";
 import { AmqpError } from "../amqp/codes.ts";
 import type { Arguments, MethodName } from "../amqp/methods.ts";
 import { entryBytes, type Operation, rulesEntry } from "../core/entries.ts";

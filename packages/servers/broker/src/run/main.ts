@@ -11,7 +11,7 @@ import {
   refuseConsole,
   runServer,
   type ServerProcess,
-} from "@coterie/server-shell/internal";
+} from "@coterie/service-kit/internal/node";
 import { createBroker } from "../create-broker.ts";
 import { type Management, serveManagement } from "../management/listener.ts";
 import type { Broker, BrokerHandle } from "../node/broker.ts";

@@ -1,4 +1,4 @@
-import { Histogram } from "@coterie/server-shell/internal";
+import { Histogram } from "@coterie/service-kit/internal/node";
 import { type StatusName, statusNames } from "../grpc/status.ts";
 
 const secondsBounds = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];

@@ -1,5 +1,5 @@
 import type { RaftStatus } from "@coterie/raft";
-import { whyNotReady } from "@coterie/server-shell/internal";
+import { whyNotReady } from "@coterie/service-kit/internal/node";
 import type { Calls } from "../calls.ts";
 import { EtcdError } from "../errors.ts";
 import * as wire from "../gen/etcd.ts";

@@ -1,4 +1,4 @@
-import { doubling, Histogram } from "@coterie/server-shell/internal";
+import { doubling, Histogram } from "@coterie/service-kit/internal/node";
 import { repeat } from "../repeat.ts";
 import type { Backend } from "../service/backend.ts";
 

@@ -1,4 +1,4 @@
-import { addProcessMetrics, addServerMetrics, MetricsText } from "@coterie/server-shell/internal";
+import { addProcessMetrics, addServerMetrics, MetricsText } from "@coterie/service-kit/internal/node";
 import type { Listener } from "../listener.ts";
 import type { Backend } from "../service/backend.ts";
 import { type Members, memberIdOf } from "../service/members.ts";

@@ -1,5 +1,5 @@
 import { type Host, jsonCodec } from "@coterie/host";
-import { doubling, Histogram } from "@coterie/server-shell/internal";
+import { doubling, Histogram } from "@coterie/service-kit/internal/node";
 import { repeat } from "../repeat.ts";
 
 const probeMs = 1_000;

@@ -2,7 +2,7 @@ import { resolve } from "node:path";
 import { dataFolderOf } from "@coterie/host";
 import { plainValue } from "@coterie/node-kit";
 import { recoverQuorum } from "@coterie/raft";
-import { inStoppedNode, runServer, type ServerProcess } from "@coterie/server-shell/internal";
+import { inStoppedNode, runServer, type ServerProcess } from "@coterie/service-kit/internal/node";
 import { version } from "../version.ts";
 import { lostWrites } from "./first-start.ts";
 import { configurationOf } from "./flags.ts";

@@ -2,7 +2,7 @@
 
 import { randomBytes } from "node:crypto";
 import { sleep } from "@coterie/host";
-import { Marker } from "@coterie/service-blocks/internal";
+import { Marker } from "@coterie/service-kit/internal";
 import { root } from "../access/accounts.ts";
 import { hashPassword } from "../access/passwords.ts";
 import { EtcdError, EtcdOptionError } from "../errors.ts";

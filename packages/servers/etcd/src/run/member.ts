@@ -11,7 +11,7 @@ import {
   readTlsFiles,
   refuseConsole,
   type ServerProcess,
-} from "@coterie/server-shell/internal";
+} from "@coterie/service-kit/internal/node";
 import { createStore, type Store, type StoreOptions } from "@coterie/store";
 import { apiOf, stateLimits } from "@coterie/store/internal/face";
 import { readShared } from "../access/shared-state.ts";

@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import type { Host, Wait } from "@coterie/host";
-import { insist } from "@coterie/service-blocks/internal";
+import { insist } from "@coterie/service-kit/internal";
 import type { Store } from "@coterie/store";
 import {
   apiOf,

@@ -6,7 +6,7 @@ import {
   type MemberPolicy,
   Reconciler,
   VoteKeeper,
-} from "@coterie/service-blocks/internal";
+} from "@coterie/service-kit/internal";
 import type { Command, Query, Result } from "@coterie/store/internal/face";
 import type { MemberRecord } from "../access/shared-state.ts";
 import type { Calls } from "../calls.ts";

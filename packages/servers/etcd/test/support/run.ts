@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
-import { RunningNode } from "@coterie/server-shell/internal";
+import { RunningNode } from "@coterie/service-kit/internal/node";
 import * as wire from "../../src/gen/etcd.ts";
 import { Client } from "../../src/run/client.ts";
 import { configurationOf } from "../../src/run/flags.ts";

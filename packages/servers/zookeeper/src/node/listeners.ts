@@ -3,7 +3,7 @@ import { Server as HttpServer } from "node:http";
 import { type AddressInfo, createServer, type Socket, type Server as TcpServer } from "node:net";
 import { createServer as createTlsServer } from "node:tls";
 import type { Host } from "@coterie/host";
-import { ListenerCertificates } from "@coterie/server-shell/internal";
+import { ListenerCertificates } from "@coterie/service-kit/internal/node";
 import { ZooKeeperOptionError } from "../errors.ts";
 import type { ZooKeeperTlsOptions } from "../options.ts";
 import { subjectOf } from "../tls/subject.ts";

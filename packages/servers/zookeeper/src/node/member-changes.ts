@@ -6,7 +6,7 @@ import {
   ChangeWaiter,
   changeMembers,
   LeaderDuty,
-} from "@coterie/service-blocks/internal";
+} from "@coterie/service-kit/internal";
 import { code } from "../core/codes.ts";
 import type { ClientWrite, Command, Reply, Result } from "../core/commands.ts";
 import { addressesOf, configurationPath, readEnsemble, type Servers, votersOf } from "../core/ensemble.ts";

@@ -7,8 +7,8 @@ import {
   readmitVoters,
 } from "@coterie/log-engine";
 import type { Chosen } from "@coterie/node-kit";
-import { addServerMetrics, type MetricsText, whyNotReady } from "@coterie/server-shell/internal";
-import { LogClock, VoteKeeper } from "@coterie/service-blocks/internal";
+import { addServerMetrics, type MetricsText, whyNotReady } from "@coterie/service-kit/internal/node";
+import { LogClock, VoteKeeper } from "@coterie/service-kit/internal";
 import type { ClientWrite, Command, Reply, Result } from "../core/commands.ts";
 import { readEnsemble, votersOf } from "../core/ensemble.ts";
 import { type Listener, versionFloor, ZooKeeperMachine } from "../core/machine.ts";

@@ -1,5 +1,5 @@
 import { type Clock, sleep } from "@coterie/host";
-import { Batcher, type BatchSize, takeFitting } from "@coterie/service-blocks/internal";
+import { Batcher, type BatchSize, takeFitting } from "@coterie/service-kit/internal";
 import type { ClientWrite, Command, Result } from "../core/commands.ts";
 
 interface PendingWrite extends BatchSize {

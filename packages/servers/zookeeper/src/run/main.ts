@@ -11,7 +11,7 @@ import {
   refuseConsole,
   runServer,
   type ServerProcess,
-} from "@coterie/server-shell/internal";
+} from "@coterie/service-kit/internal/node";
 import * as zab from "@coterie/zab";
 import { ZooKeeperOptionError } from "../errors.ts";
 import { createZooKeeper } from "../node/create-zookeeper.ts";

@@ -1,5 +1,5 @@
 import { decorated } from "@coterie/host/internal";
-import { type OpenLog as OpenMember, openGroup } from "@coterie/service-blocks/internal";
+import { type OpenLog as OpenMember, openGroup } from "@coterie/service-kit/internal";
 import type { Command, Result } from "../core/commands.ts";
 import type { OpenLog } from "../options.ts";
 

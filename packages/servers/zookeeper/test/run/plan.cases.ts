@@ -1,7 +1,7 @@
 import { EventEmitter, once } from "node:events";
 import { copyFileSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { ListenerCertificates } from "@coterie/server-shell/internal";
+import { ListenerCertificates } from "@coterie/service-kit/internal/node";
 import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { settingsOf } from "../../src/options.ts";

@@ -1,7 +1,7 @@
 // Takes the place of the WebSocket. A client sends its token in the first frame, and the node answers as it does to an upgrade.
 
-import { AccessDeniedError, type Carrier, Link } from "@coterie/client-protocol/internal";
-import { acceptSimulated, type SimulatedDialer } from "@coterie/client-protocol/internal/testing";
+import { AccessDeniedError, type Carrier, Link } from "@coterie/service-kit/internal/remote";
+import { acceptSimulated, type SimulatedDialer } from "@coterie/service-kit/internal/testing";
 import type { Host, NodeId, Random } from "@coterie/host";
 import { errorText } from "@coterie/node-kit";
 import type { NodeGateway } from "../../src/gateway/node-gateway.ts";

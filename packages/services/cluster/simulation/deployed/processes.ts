@@ -1,7 +1,7 @@
 // The programs that run on the machines of a world.
 
-import type { Link } from "@coterie/client-protocol/internal";
-import { simulatedDialer } from "@coterie/client-protocol/internal/testing";
+import type { Link } from "@coterie/service-kit/internal/remote";
+import { simulatedDialer } from "@coterie/service-kit/internal/testing";
 import { createMembership } from "@coterie/gossip";
 import type { Host, NodeId } from "@coterie/host";
 import { simulatedAddress } from "@coterie/simulation";

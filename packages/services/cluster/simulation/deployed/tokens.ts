@@ -1,5 +1,5 @@
 // The life of a token with narrow scopes.
-import type { Link } from "@coterie/client-protocol/internal";
+import type { Link } from "@coterie/service-kit/internal/remote";
 import type { ClusterHandle } from "../../src/index.ts";
 import { hashOf } from "../../src/tokens/tokens.ts";
 import { type Deployment, Violation } from "./deployment.ts";

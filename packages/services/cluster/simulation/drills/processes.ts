@@ -1,5 +1,5 @@
 // The programs of a drill. Unlike those of `deployed`, they keep the default times and sizes.
-import { simulatedDialer } from "@coterie/client-protocol/internal/testing";
+import { simulatedDialer } from "@coterie/service-kit/internal/testing";
 import { createMembership } from "@coterie/gossip";
 import type { Host, NodeId } from "@coterie/host";
 import { simulatedAddress } from "@coterie/simulation";

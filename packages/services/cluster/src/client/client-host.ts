@@ -1,5 +1,5 @@
 import { scheduler } from "node:timers/promises";
-import { Link, type LinkOptions } from "@coterie/client-protocol/internal";
+import { Link, type LinkOptions } from "@coterie/service-kit/internal/remote";
 import { type Clock, type Host, type Logger, seededRandom, systemClock, withoutContext } from "@coterie/host";
 import { emitWarning, fieldsOfError, MetricsRegistry, openLog } from "@coterie/node-kit";
 import { ClusterOptionError } from "../errors.ts";

@@ -1,4 +1,4 @@
-import { Link } from "@coterie/client-protocol/internal";
+import { Link } from "@coterie/service-kit/internal/remote";
 import type { Coordination } from "@coterie/coordination";
 import type { DocumentOpener, DocumentServer } from "@coterie/crdt-sync";
 import type { Membership } from "@coterie/gossip";

@@ -1,4 +1,4 @@
-import type { Link } from "@coterie/client-protocol/internal";
+import type { Link } from "@coterie/service-kit/internal/remote";
 import { type Logger, TimeoutError, type Wait } from "@coterie/host";
 import { type Middleware, useMiddleware } from "@coterie/host/internal";
 import { plainValue, splitList } from "@coterie/node-kit";

@@ -3,7 +3,7 @@ import {
   type ErrorClasses,
   keepPolling,
   type Link,
-} from "@coterie/client-protocol/internal";
+} from "@coterie/service-kit/internal/remote";
 import { type Cancel, Events, type Wait } from "@coterie/host";
 import type { ClusterEvents, ClusterHandle, ClusterStatus } from "../cluster.ts";
 import { ClusterBackupError, ClusterMemberError, ClusterOptionError } from "../errors.ts";

@@ -1,7 +1,7 @@
 import { randomInt } from "node:crypto";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { AccessDeniedError, type Carrier } from "@coterie/client-protocol/internal";
+import { AccessDeniedError, type Carrier } from "@coterie/service-kit/internal/remote";
 import { emitWarning, Patience } from "@coterie/node-kit";
 import type { WebSocket } from "ws";
 import { sharedLookup } from "./name-lookup.ts";

@@ -9,7 +9,7 @@ import {
   optional,
   text,
   whole,
-} from "@coterie/client-protocol/internal/gateway";
+} from "@coterie/service-kit/internal/gateway";
 import { OptionError, type Wait } from "@coterie/host";
 import { defaultPrefix, type Views } from "@coterie/objects/internal/remote";
 import type { ClientsQuery, Inspector } from "../inspector.ts";

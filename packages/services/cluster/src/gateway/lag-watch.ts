@@ -1,6 +1,6 @@
 import type { Host } from "@coterie/host";
 import { allowingForLinks } from "@coterie/node-kit";
-import type { Group, OpenGroups } from "@coterie/server-shell/internal";
+import type { Group, OpenGroups } from "@coterie/service-kit/internal/node";
 
 /** A follower is late if catching up takes this long, plus some round trips to its leader. */
 const lateMs = 2_000;

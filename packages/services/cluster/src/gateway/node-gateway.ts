@@ -1,6 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
-import { AccessDeniedError, type Carrier, drainMs, frameBytesMax } from "@coterie/client-protocol/internal";
+import { AccessDeniedError, type Carrier, drainMs, frameBytesMax } from "@coterie/service-kit/internal/remote";
 import {
   type Access,
   type Call,
@@ -9,7 +9,7 @@ import {
   type Method,
   type Methods,
   oneOf,
-} from "@coterie/client-protocol/internal/gateway";
+} from "@coterie/service-kit/internal/gateway";
 import { BusyError, type Cancel, StoppedError, sleep, TimeoutError, type Wait } from "@coterie/host";
 import { type Deadline, errorText, within } from "@coterie/node-kit";
 import { diskRoomOf } from "@coterie/storage";

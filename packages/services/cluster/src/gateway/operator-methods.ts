@@ -11,7 +11,7 @@ import {
   optional,
   text,
   whole,
-} from "@coterie/client-protocol/internal/gateway";
+} from "@coterie/service-kit/internal/gateway";
 import { BusyError, withoutContext } from "@coterie/host";
 import { sleepUntil } from "@coterie/node-kit";
 import type { ClusterHandle, ClusterStatus, Decision, ReadyOptions, TransferOptions } from "../cluster.ts";

@@ -1,6 +1,6 @@
 import { addAbortListener, setMaxListeners } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { AccessDeniedError } from "@coterie/client-protocol/internal";
+import { AccessDeniedError } from "@coterie/service-kit/internal/remote";
 import {
   type Access,
   fieldsOf,
@@ -9,10 +9,10 @@ import {
   type Methods,
   optional,
   text,
-} from "@coterie/client-protocol/internal/gateway";
+} from "@coterie/service-kit/internal/gateway";
 import { StoppedError, withoutContext } from "@coterie/host";
 import { errorText, isBytes } from "@coterie/node-kit";
-import { isOwnViewRoute } from "@coterie/server-shell/internal";
+import { isOwnViewRoute } from "@coterie/service-kit/internal/node";
 import {
   type ApiAnswer,
   type ApiRequest,
@@ -24,8 +24,8 @@ import {
   Problem,
   type Routes,
   runRoute,
-} from "@coterie/server-shell/internal/http";
-import { validTraceContext } from "@coterie/service-blocks/internal";
+} from "@coterie/service-kit/internal/http-api";
+import { validTraceContext } from "@coterie/service-kit/internal";
 import type { ClusterHandle } from "../cluster.ts";
 import type { Inspector } from "../inspector.ts";
 import type { ReaderTokens } from "../tokens/reader-tokens.ts";

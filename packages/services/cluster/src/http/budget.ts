@@ -1,7 +1,7 @@
-import type { MemoryShare } from "@coterie/client-protocol/internal";
-import type { GatewayLimits } from "@coterie/client-protocol/internal/gateway";
+import type { MemoryShare } from "@coterie/service-kit/internal/remote";
+import type { GatewayLimits } from "@coterie/service-kit/internal/gateway";
 import { type Clock, sleep } from "@coterie/host";
-import { type ApiAnswer, json, Problem } from "@coterie/server-shell/internal/http";
+import { type ApiAnswer, json, Problem } from "@coterie/service-kit/internal/http-api";
 import type { HttpCall } from "./exchange.ts";
 
 const requestsMax = 2_048;

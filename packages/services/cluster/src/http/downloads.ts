@@ -1,5 +1,5 @@
 import type { Cancel, Host } from "@coterie/host";
-import { type ApiAnswer, isStream, Problem } from "@coterie/server-shell/internal/http";
+import { type ApiAnswer, isStream, Problem } from "@coterie/service-kit/internal/http-api";
 import { type HttpHead, nextPartHeader } from "./exchange.ts";
 
 interface Download {

@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
-import { AccessDeniedError } from "@coterie/client-protocol/internal";
+import { AccessDeniedError } from "@coterie/service-kit/internal/remote";
 import {
   type ApiAnswer,
   answerSafely,
@@ -12,13 +12,13 @@ import {
   Problem,
   sendAnswer,
   wellFormed,
-} from "@coterie/server-shell/internal/http";
+} from "@coterie/service-kit/internal/http-api";
 import {
   activeTracer,
   type TraceContext,
   traceIdIn,
   validTraceContext,
-} from "@coterie/service-blocks/internal";
+} from "@coterie/service-kit/internal";
 import { tokenOf } from "./credential.ts";
 
 /** A request without its body, in a form that a client can pass on to its node. */

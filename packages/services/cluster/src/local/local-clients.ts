@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import { frameBytesMax } from "@coterie/client-protocol/internal";
+import { frameBytesMax } from "@coterie/service-kit/internal/remote";
 import { type Host, withoutContext } from "@coterie/host";
 import { errorText } from "@coterie/node-kit";
 import { isDiskFull } from "@coterie/storage/errors";

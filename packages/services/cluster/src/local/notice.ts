@@ -3,7 +3,7 @@
 // The calls are synchronous, like those of the folder's lock, so that a takeover does not wait for Node's thread pool.
 import { chmodSync, chownSync, readFileSync, statSync, unlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type Carrier, protocolVersion } from "@coterie/client-protocol/internal";
+import { type Carrier, protocolVersion } from "@coterie/service-kit/internal/remote";
 import { connectLocally, type Endpoint } from "./local-socket.ts";
 import type { SharedSettings } from "./shared-settings.ts";
 import { socketCarrier } from "./socket-carrier.ts";

@@ -1,4 +1,4 @@
-import { type Carrier, carrierPair } from "@coterie/client-protocol/internal";
+import { type Carrier, carrierPair } from "@coterie/service-kit/internal/remote";
 import type { Wait } from "@coterie/host";
 import type { ClusterNode } from "../node/cluster-node.ts";
 import type { Endpoint } from "./local-socket.ts";

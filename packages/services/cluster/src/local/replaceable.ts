@@ -3,7 +3,7 @@ import { type Host, StoppedError, type Wait } from "@coterie/host";
 import { handlerSignal } from "@coterie/host/internal";
 import { errorText, isError } from "@coterie/node-kit";
 import type { Consumer } from "@coterie/queue";
-import { ChangeWaiter } from "@coterie/service-blocks/internal";
+import { ChangeWaiter } from "@coterie/service-kit/internal";
 import type { Handlers } from "./handles.ts";
 
 /** Wraps a consumer that has started. `start` begins another one like it. */

@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import type { Carrier } from "@coterie/client-protocol/internal";
+import type { Carrier } from "@coterie/service-kit/internal/remote";
 import { after } from "./timers.ts";
 
 /** How long the last frames may take to leave. */

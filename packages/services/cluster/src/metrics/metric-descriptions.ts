@@ -2,7 +2,7 @@
 import { membershipDescription } from "@coterie/gossip/internal";
 import { healthDescription, transportDescription } from "@coterie/host/internal";
 import { groupsDescription, logDescription } from "@coterie/log-engine/internal";
-import { hostGauges } from "@coterie/server-shell/internal";
+import { hostGauges } from "@coterie/service-kit/internal/node";
 import { workerCounters } from "./worker-counters.ts";
 
 /** The parts of a node that describe their own metrics. */

@@ -8,7 +8,7 @@ import {
   measureGroup,
   measureRoundTrips,
   type OpenGroups,
-} from "@coterie/server-shell/internal";
+} from "@coterie/service-kit/internal/node";
 import type { WorkProblem } from "../cluster.ts";
 import { ClusterOptionError } from "../errors.ts";
 import type { Inspector } from "../inspector.ts";

@@ -4,7 +4,7 @@ import {
   labelsOf,
   MetricsText,
   workSubjects,
-} from "@coterie/server-shell/internal";
+} from "@coterie/service-kit/internal/node";
 import type { WorkProblem } from "../cluster.ts";
 import type { JobMeasurement } from "./job-totals.ts";
 import { counters, gauges } from "./metric-descriptions.ts";

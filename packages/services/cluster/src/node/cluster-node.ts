@@ -6,7 +6,7 @@ import { allowingForLinks } from "@coterie/node-kit";
 import type { Definitions, Objects } from "@coterie/objects";
 import { reachJobs } from "@coterie/objects/internal";
 import type { Queues } from "@coterie/queue";
-import { collectReports, type OwnView, statusOfAll } from "@coterie/server-shell/internal";
+import { collectReports, type OwnView, statusOfAll } from "@coterie/service-kit/internal/node";
 import type { Store } from "@coterie/store";
 import type { StoreNode } from "@coterie/store/internal";
 import type { TasksHandle } from "@coterie/tasks";

@@ -7,7 +7,7 @@ import {
   prefixesOn,
   type Views,
 } from "@coterie/objects/internal/remote";
-import { type ListedProblem, nodeCall } from "@coterie/server-shell/internal";
+import { type ListedProblem, nodeCall } from "@coterie/service-kit/internal/node";
 import type { Store } from "@coterie/store";
 import type { Method, Rpc } from "@coterie/transport";
 import { deadlineOf } from "../handle.ts";

@@ -7,7 +7,7 @@ import { createHost, type Host, OutdatedFolderError } from "@coterie/host";
 import { PartStack, useMiddleware } from "@coterie/host/internal";
 import { errorText, openLog, refuseUnknown } from "@coterie/node-kit";
 import { consensusOptionNames } from "@coterie/replication";
-import { closedLinks } from "@coterie/server-shell/internal";
+import { closedLinks } from "@coterie/service-kit/internal/node";
 import { memoryDisk } from "@coterie/storage";
 import { InsecureAddressError, keysFromSecrets } from "@coterie/transport";
 import { autoSettings, isAuto } from "../backup/restore/auto-restore.ts";

@@ -1,11 +1,11 @@
-import { realStateDisk } from "@coterie/disk-state/internal";
+import { realStateDisk } from "@coterie/service-kit/internal/disk";
 import { NewerDataError, type NodeId, OptionError, type Wait, withHost } from "@coterie/host";
 import { PartStack } from "@coterie/host/internal";
 import { hastenFirstElection } from "@coterie/log-engine";
 import { Deadline, endsWithin, errorText } from "@coterie/node-kit";
 import type { RaftGroups } from "@coterie/raft";
 import { committedLogOf, refuseForwarded } from "@coterie/replication";
-import type { Group } from "@coterie/server-shell/internal";
+import type { Group } from "@coterie/service-kit/internal/node";
 import { addGroup } from "../peers/groups.ts";
 import { type JumpParts, NumberJump } from "../recovery/number-jump.ts";
 import type { NodeContext, OpeningContext, ServiceDescription } from "../services/description.ts";

@@ -4,7 +4,7 @@ import { PartStack } from "@coterie/host/internal";
 import { requireHost } from "@coterie/node-kit";
 import { createRaftGroups, type RaftGroupsOptions } from "@coterie/raft";
 import { placeLeaders } from "@coterie/replication";
-import { type Group, onOwnView, openCalls } from "@coterie/server-shell/internal";
+import { type Group, onOwnView, openCalls } from "@coterie/service-kit/internal/node";
 import type { ClusterHandle } from "../cluster.ts";
 import { NodeMeter } from "../metrics/node-meter.ts";
 import { publishNoDisk, publishZone } from "../peers/metadata.ts";

@@ -1,7 +1,7 @@
 import type { Clock, NodeId } from "@coterie/host";
 import { type Chosen, chooseOptions, type Log } from "@coterie/node-kit";
 import type { RaftGroupsOptions } from "@coterie/raft";
-import type { OwnView, onOwnView } from "@coterie/server-shell/internal";
+import type { OwnView, onOwnView } from "@coterie/service-kit/internal/node";
 import type { BackupSource, Restore } from "../backup/restore/restore.ts";
 import type { BackupSettings } from "../backup/settings.ts";
 import type { ClusterHandle } from "../cluster.ts";

@@ -1,6 +1,6 @@
 import type { NodeId } from "@coterie/host";
 import { type Deadline, errorText } from "@coterie/node-kit";
-import { type GroupStatus, transfer } from "@coterie/server-shell/internal";
+import { type GroupStatus, transfer } from "@coterie/service-kit/internal/node";
 import { RemoteError, type Rpc } from "@coterie/transport";
 import { ClusterMemberError } from "../errors.ts";
 

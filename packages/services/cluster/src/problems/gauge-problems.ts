@@ -1,5 +1,5 @@
 import type { Clock } from "@coterie/host";
-import type { GroupMeasurement, ListedProblem } from "@coterie/server-shell/internal";
+import type { GroupMeasurement, ListedProblem } from "@coterie/service-kit/internal/node";
 import type { ClusterStatus } from "../cluster.ts";
 import type { JobMeasurement } from "../metrics/job-totals.ts";
 

@@ -1,4 +1,4 @@
-import type { ListedProblem } from "@coterie/server-shell/internal";
+import type { ListedProblem } from "@coterie/service-kit/internal/node";
 
 /** The name under which the queues or workflows beyond a limit are reported together. */
 export const otherName = "(other)";

@@ -1,6 +1,6 @@
 import type { Clock, Wait } from "@coterie/host";
 import { Deadline, errorText } from "@coterie/node-kit";
-import { type ListedProblem, statusProblems } from "@coterie/server-shell/internal";
+import { type ListedProblem, statusProblems } from "@coterie/service-kit/internal/node";
 import type { ClusterStatus } from "../cluster.ts";
 
 /** The problems of one service. Readers show any `kind`, so a new kind needs no change elsewhere. */

@@ -1,6 +1,6 @@
 import { defaultPrefix } from "@coterie/objects/internal/remote";
 import type { LongWait } from "@coterie/queue/internal/remote";
-import type { QueueOwner } from "@coterie/service-blocks/internal";
+import type { QueueOwner } from "@coterie/service-kit/internal";
 import type { WorkProblem } from "../cluster.ts";
 import type { RunCount } from "../metrics/run-counts.ts";
 import { strandedAdvice } from "./run-problems.ts";

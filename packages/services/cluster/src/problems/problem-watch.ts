@@ -2,7 +2,7 @@ import type { Member, Membership } from "@coterie/gossip";
 import type { Cancel, Host } from "@coterie/host";
 import { nextInstant } from "@coterie/log-engine";
 import type { Deadline } from "@coterie/node-kit";
-import type { OpenGroups } from "@coterie/server-shell/internal";
+import type { OpenGroups } from "@coterie/service-kit/internal/node";
 import { awaitsVote } from "../peers/groups.ts";
 import { publish } from "../peers/metadata.ts";
 import type { DamagedLogs } from "../recovery/damaged-logs.ts";

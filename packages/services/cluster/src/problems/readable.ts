@@ -1,8 +1,8 @@
 // Problems name queues and workflows, and quote keys and errors. Every route for tokens filters them here.
-import type { Access } from "@coterie/client-protocol/internal/gateway";
+import type { Access } from "@coterie/service-kit/internal/gateway";
 import { defaultPrefix } from "@coterie/objects/internal/remote";
-import { type ListedProblem, listedWork } from "@coterie/server-shell/internal";
-import { internalQueueOf } from "@coterie/service-blocks/internal";
+import { type ListedProblem, listedWork } from "@coterie/service-kit/internal/node";
+import { internalQueueOf } from "@coterie/service-kit/internal";
 import type { ClusterStatus } from "../cluster.ts";
 import { otherName } from "./labels.ts";
 

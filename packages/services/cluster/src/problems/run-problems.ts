@@ -3,7 +3,7 @@ import type { Deadline } from "@coterie/node-kit";
 import { HeldSlots, Reading } from "@coterie/objects/internal";
 import { defaultPrefix, type Views } from "@coterie/objects/internal/remote";
 import type { Queues } from "@coterie/queue";
-import { counted, type ListedProblem, shortened } from "@coterie/server-shell/internal";
+import { counted, type ListedProblem, shortened } from "@coterie/service-kit/internal/node";
 import type { Store } from "@coterie/store";
 
 /** A failed run is kept, also if it should not be retried. After this time, it is a minor problem. */

@@ -2,7 +2,7 @@ import type { Clock } from "@coterie/host";
 import { pausedKey, resumeAdvice } from "@coterie/objects/internal";
 import type { Views } from "@coterie/objects/internal/remote";
 import type { Queues } from "@coterie/queue";
-import { type ListedProblem, listedWork } from "@coterie/server-shell/internal";
+import { type ListedProblem, listedWork } from "@coterie/service-kit/internal/node";
 import type { Store } from "@coterie/store";
 import { Scheduler } from "@coterie/tasks/internal/remote";
 import type { WorkProblem } from "../cluster.ts";

@@ -2,7 +2,7 @@ import type { Membership } from "@coterie/gossip";
 import { type Host, type NodeId, StoppedError } from "@coterie/host";
 import { discardGroups } from "@coterie/log-engine";
 import type { RaftGroups } from "@coterie/raft";
-import { awaitGoodCopy } from "@coterie/server-shell/internal";
+import { awaitGoodCopy } from "@coterie/service-kit/internal/node";
 import { isDamage, JournalCorruptError } from "@coterie/storage";
 import { noteLeftShard } from "@coterie/store/internal/face";
 import type { Rpc } from "@coterie/transport";

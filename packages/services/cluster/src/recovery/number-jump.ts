@@ -1,6 +1,6 @@
 import { type Host, StoppedError, sleep, withoutContext } from "@coterie/host";
 import { errorText } from "@coterie/node-kit";
-import type { Group } from "@coterie/server-shell/internal";
+import type { Group } from "@coterie/service-kit/internal/node";
 import type { RecordLog } from "../core/record.ts";
 import { groupsOf } from "../core/shard-nodes.ts";
 import type { ServiceDescription } from "../services/description.ts";

@@ -1,7 +1,7 @@
 import type { NodeId } from "@coterie/host";
 import { type GroupsRecoveryReport, recoverGroups } from "@coterie/raft";
-import { recovering, recoverNode } from "@coterie/server-shell/internal";
-import { Marker } from "@coterie/service-blocks/internal";
+import { recovering, recoverNode } from "@coterie/service-kit/internal/node";
+import { Marker } from "@coterie/service-kit/internal";
 import type { Disk } from "@coterie/storage";
 import { hasLeftShard, recoveredShards, shardNames } from "@coterie/store/internal/face";
 import { ClusterOptionError } from "../errors.ts";

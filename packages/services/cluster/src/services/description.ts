@@ -1,8 +1,8 @@
-import type { Link } from "@coterie/client-protocol/internal";
-import type { Gateway, Methods } from "@coterie/client-protocol/internal/gateway";
+import type { Link } from "@coterie/service-kit/internal/remote";
+import type { Gateway, Methods } from "@coterie/service-kit/internal/gateway";
 import type { Host, NodeId, Wait } from "@coterie/host";
 import type { Consensus } from "@coterie/log-engine";
-import type { GroupOptions } from "@coterie/service-blocks/internal";
+import type { GroupOptions } from "@coterie/service-kit/internal";
 import type { AnyStateMachine } from "@coterie/state-machine";
 import type { ShardCounts } from "../core/shard-nodes.ts";
 import type { NodeMeter } from "../metrics/node-meter.ts";

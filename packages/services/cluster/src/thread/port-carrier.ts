@@ -1,5 +1,5 @@
 import type { MessagePort } from "node:worker_threads";
-import type { Carrier } from "@coterie/client-protocol/internal";
+import type { Carrier } from "@coterie/service-kit/internal/remote";
 
 /** Frames between two threads. The port does not keep its thread running. */
 export function portCarrier(port: MessagePort): Carrier {

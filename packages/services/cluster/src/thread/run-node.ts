@@ -1,5 +1,5 @@
 import type { MessagePort } from "node:worker_threads";
-import { sentError } from "@coterie/client-protocol/internal";
+import { sentError } from "@coterie/service-kit/internal/remote";
 import type { Logger, LogLevel } from "@coterie/host";
 import { ClusterOptionError } from "../errors.ts";
 import type { Endpoint } from "../local/local-socket.ts";

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { MessageChannel, Worker } from "node:worker_threads";
-import { protocolVersion, receivedError } from "@coterie/client-protocol/internal";
+import { protocolVersion, receivedError } from "@coterie/service-kit/internal/remote";
 import { ForeignFolderError, lockFolder, NewerDataError, StoppedError, withoutContext } from "@coterie/host";
 import { awaitsUpgrade } from "@coterie/host/internal";
 import { errorText, guarded, openLog } from "@coterie/node-kit";

@@ -6,7 +6,7 @@ import {
   type LinkToken,
   type TokenLife,
   type Welcome,
-} from "@coterie/client-protocol/internal";
+} from "@coterie/service-kit/internal/remote";
 import { type Cancel, OptionError, withoutContext } from "@coterie/host";
 import { errorText, within } from "@coterie/node-kit";
 import { checkedToken, type TokenSource } from "./token-source.ts";

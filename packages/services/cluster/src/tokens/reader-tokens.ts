@@ -1,5 +1,5 @@
 import { timingSafeEqual } from "node:crypto";
-import { AccessDeniedError } from "@coterie/client-protocol/internal";
+import { AccessDeniedError } from "@coterie/service-kit/internal/remote";
 import { hasExpired } from "../core/token-table.ts";
 import { storedTokens } from "./stored-tokens.ts";
 import { anonymous, missingToken, TokenAccess, type TokenKeeper } from "./token-keeper.ts";

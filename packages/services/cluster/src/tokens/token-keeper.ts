@@ -1,7 +1,7 @@
 import { timingSafeEqual } from "node:crypto";
 import { setMaxListeners } from "node:events";
-import { AccessDeniedError } from "@coterie/client-protocol/internal";
-import { Access } from "@coterie/client-protocol/internal/gateway";
+import { AccessDeniedError } from "@coterie/service-kit/internal/remote";
+import { Access } from "@coterie/service-kit/internal/gateway";
 import { type Cancel, type Host, StoppedError, sleep, type Wait, withoutContext } from "@coterie/host";
 import { allowingForLinks } from "@coterie/node-kit";
 import type { ClusterRecord, RecordLog } from "../core/record.ts";

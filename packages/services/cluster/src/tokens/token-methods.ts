@@ -1,4 +1,4 @@
-import { AccessDeniedError } from "@coterie/client-protocol/internal";
+import { AccessDeniedError } from "@coterie/service-kit/internal/remote";
 import {
   type Access,
   type Check,
@@ -7,7 +7,7 @@ import {
   type Methods,
   optional,
   text,
-} from "@coterie/client-protocol/internal/gateway";
+} from "@coterie/service-kit/internal/gateway";
 import type { Wait } from "@coterie/host";
 import type { Deadline } from "@coterie/node-kit";
 import { tokensMax } from "../core/token-table.ts";

@@ -1,4 +1,4 @@
-import { defaultLimits, type GatewayLimits } from "@coterie/client-protocol/internal/gateway";
+import { defaultLimits, type GatewayLimits } from "@coterie/service-kit/internal/gateway";
 import { chooseOptions, type OptionTable, warnOfSetting } from "@coterie/node-kit";
 import { whyGuessable } from "@coterie/transport";
 import { ClusterOptionError } from "../errors.ts";

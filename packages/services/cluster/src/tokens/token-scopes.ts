@@ -1,4 +1,4 @@
-import type { Right, Scope } from "@coterie/client-protocol/internal/gateway";
+import type { Right, Scope } from "@coterie/service-kit/internal/gateway";
 import { reportQueueOf } from "@coterie/objects/internal";
 import { ClusterOptionError } from "../errors.ts";
 

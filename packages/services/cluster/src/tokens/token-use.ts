@@ -1,4 +1,4 @@
-import { expiringMsOf } from "@coterie/client-protocol/internal";
+import { expiringMsOf } from "@coterie/service-kit/internal/remote";
 import type { Cancel, Host } from "@coterie/host";
 import type { TokenInfo } from "./tokens.ts";
 

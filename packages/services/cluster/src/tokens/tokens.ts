@@ -1,5 +1,5 @@
 import { createHash, randomBytes } from "node:crypto";
-import { AccessDeniedError, type Link } from "@coterie/client-protocol/internal";
+import { AccessDeniedError, type Link } from "@coterie/service-kit/internal/remote";
 import type { Wait } from "@coterie/host";
 import { ClusterOptionError } from "../errors.ts";
 

@@ -1,9 +1,9 @@
-import { simulatedDialer } from "@coterie/client-protocol/internal/testing";
+import { simulatedDialer } from "@coterie/service-kit/internal/testing";
 import { createMembership } from "@coterie/gossip";
 import { sleep } from "@coterie/host";
 import { defineWorkflow } from "@coterie/objects/workflows";
 import { burst, callersOf, linkOf, slowHost } from "@coterie/consensus-suites/test/loaded-group";
-import { answerSafely } from "@coterie/server-shell/internal/http";
+import { answerSafely } from "@coterie/service-kit/internal/http-api";
 import { calmNetwork, World } from "@coterie/simulation";
 import { Replica } from "@coterie/state-machine";
 import test from "ava";

@@ -1,5 +1,5 @@
-import { Access } from "@coterie/client-protocol/internal/gateway";
-import { acceptSimulated, simulatedLink } from "@coterie/client-protocol/internal/testing";
+import { Access } from "@coterie/service-kit/internal/gateway";
+import { acceptSimulated, simulatedLink } from "@coterie/service-kit/internal/testing";
 import test from "ava";
 import { openClient } from "../../src/client/connect.ts";
 import { single } from "../support/backups.ts";

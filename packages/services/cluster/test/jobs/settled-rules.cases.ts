@@ -1,5 +1,5 @@
 // Rules on which reasonable programs disagree. Each table has the programs of both sides, so that a change meets them all.
-import { Link } from "@coterie/client-protocol/internal";
+import { Link } from "@coterie/service-kit/internal/remote";
 import test from "ava";
 import { openClient } from "../../src/client/connect.ts";
 import { connectTasks, defineTask, defineWorkflow, runsOf } from "../../src/index.ts";

@@ -176,7 +176,7 @@ test("NonRetryableError fails a job at once, also as a subclass, from another co
   await using cluster = await testCluster({ now, onWarning: () => {} });
   const tasks = await cluster.tasks();
   const copy = await import(
-    `${new URL("jobs/non-retryable.ts", import.meta.resolve("@coterie/service-blocks/internal"))}?copy`
+    `${new URL("jobs/non-retryable.ts", import.meta.resolve("@coterie/service-kit/internal"))}?copy`
   );
   class Declined extends NonRetryableError {
     name = "Declined";

@@ -1,4 +1,4 @@
-import { carrierPair, Link } from "@coterie/client-protocol/internal";
+import { carrierPair, Link } from "@coterie/service-kit/internal/remote";
 import test from "ava";
 import { JobTotals, queueNamesMax } from "../../src/metrics/job-totals.ts";
 import { hashOf } from "../../src/tokens/tokens.ts";

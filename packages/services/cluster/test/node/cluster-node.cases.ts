@@ -2,7 +2,7 @@
 import { TimeoutError } from "@coterie/host";
 import { PartStack } from "@coterie/host/internal";
 import { Deadline } from "@coterie/node-kit";
-import { confirmLeader, serveGroups, statusOfAll, transfer } from "@coterie/server-shell/internal";
+import { confirmLeader, serveGroups, statusOfAll, transfer } from "@coterie/service-kit/internal/node";
 import test from "ava";
 import { thisRelease } from "../../src/core/release.ts";
 import { inStep } from "../../src/node/aligned-clock.ts";

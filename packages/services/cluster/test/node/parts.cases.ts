@@ -3,7 +3,7 @@
 import { deepEqual, ok } from "node:assert/strict";
 import { StoppedError } from "@coterie/host";
 import { Deadline } from "@coterie/node-kit";
-import { collectReports, confirmLeader, report } from "@coterie/server-shell/internal";
+import { collectReports, confirmLeader, report } from "@coterie/service-kit/internal/node";
 import { ManualClock } from "@coterie/test-support";
 import test from "ava";
 import { takeBackup } from "../../src/backup/cuts/take-backup.ts";

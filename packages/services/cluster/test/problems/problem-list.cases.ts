@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
-import { Access } from "@coterie/client-protocol/internal/gateway";
-import { statusProblems } from "@coterie/server-shell/internal";
+import { Access } from "@coterie/service-kit/internal/gateway";
+import { statusProblems } from "@coterie/service-kit/internal/node";
 import test from "ava";
 import { defineWorkflow } from "../../src/index.ts";
 import { describeDecision } from "../../src/node/members/decision-log.ts";

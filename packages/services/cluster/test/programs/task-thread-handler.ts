@@ -11,7 +11,7 @@ export default async function handle(job) {
   }
   if (input === "deaf") for (progress(job.signal.aborted); ;);
   if (input === "declined") {
-    const { NonRetryableError } = await import("@coterie/service-blocks/internal");
+    const { NonRetryableError } = await import("@coterie/service-kit/internal");
     throw Object.assign(new NonRetryableError("No"), { name: "Declined", code: 402 });
   }
   if (input?.file) {

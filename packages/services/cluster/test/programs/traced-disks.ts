@@ -1,6 +1,6 @@
 // Runs the steps on real disks. Each line of output marks the end of a step among the system calls.
 import { writeSync } from "node:fs";
-import { realStateDisk } from "@coterie/disk-state/internal";
+import { realStateDisk } from "@coterie/service-kit/internal/disk";
 import { fileDisk } from "@coterie/storage";
 import { diskSteps } from "../twins/disk-steps.ts";
 

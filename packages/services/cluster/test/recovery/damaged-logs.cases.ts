@@ -1,7 +1,7 @@
 // When a node deletes damaged data, and what it notes on its disk first.
 
 import { NewerDataError } from "@coterie/host";
-import { confirmLeader } from "@coterie/server-shell/internal";
+import { confirmLeader } from "@coterie/service-kit/internal/node";
 import { JournalCorruptError, openAtomicFile } from "@coterie/storage";
 import test from "ava";
 import { Origin } from "../../src/node/founding/origin.ts";

@@ -1,6 +1,6 @@
 // The program disposes of a service that belongs to its cluster.
 
-import { Link } from "@coterie/client-protocol/internal";
+import { Link } from "@coterie/service-kit/internal/remote";
 import { defineObject } from "@coterie/objects";
 import test from "ava";
 import { openClient } from "../../src/client/connect.ts";

@@ -1,6 +1,6 @@
 // Writes that a program does not await take effect in the order of their calls, whatever happens to the leader.
-import { Link } from "@coterie/client-protocol/internal";
-import { acceptSimulated, simulatedDialer } from "@coterie/client-protocol/internal/testing";
+import { Link } from "@coterie/service-kit/internal/remote";
+import { acceptSimulated, simulatedDialer } from "@coterie/service-kit/internal/testing";
 import { createMembership } from "@coterie/gossip";
 import { World } from "@coterie/simulation";
 import test from "ava";

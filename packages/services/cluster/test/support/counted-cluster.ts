@@ -1,5 +1,5 @@
 import { equal } from "node:assert/strict";
-import { carrierPair, Link } from "@coterie/client-protocol/internal";
+import { carrierPair, Link } from "@coterie/service-kit/internal/remote";
 import { createMembership } from "@coterie/gossip";
 import { type Clock, type Host, withHost, withTransport } from "@coterie/host";
 import { defineObject } from "@coterie/objects";

@@ -2,7 +2,7 @@
 
 import { seededRandom } from "@coterie/host";
 import { NodeHealth } from "@coterie/node-kit";
-import { report, statusOfAll } from "@coterie/server-shell/internal";
+import { report, statusOfAll } from "@coterie/service-kit/internal/node";
 import { memoryDisk } from "@coterie/storage";
 import { ManualClock } from "@coterie/test-support";
 import { ShardKeeper } from "../../src/node/members/shard-keeper.ts";

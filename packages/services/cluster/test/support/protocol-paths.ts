@@ -1,4 +1,4 @@
-import { Access, Survey } from "@coterie/client-protocol/internal/gateway";
+import { Access, Survey } from "@coterie/service-kit/internal/gateway";
 
 /** Ends a method before it acts. */
 const surveyed = new Error("The fields are known.");

@@ -1,5 +1,5 @@
 // A service that exists only in the tests. Its description is all that the nodes and the client know about it.
-import { carrierPair, Link } from "@coterie/client-protocol/internal";
+import { carrierPair, Link } from "@coterie/service-kit/internal/remote";
 import { stateMachine } from "@coterie/state-machine";
 import { clientHost } from "../../src/client/client-host.ts";
 import { ClusterClient } from "../../src/client/cluster-client.ts";

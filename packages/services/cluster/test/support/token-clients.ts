@@ -1,4 +1,4 @@
-import { carrierPair, Link } from "@coterie/client-protocol/internal";
+import { carrierPair, Link } from "@coterie/service-kit/internal/remote";
 import { openClient } from "../../src/client/connect.ts";
 import { hashOf } from "../../src/tokens/tokens.ts";
 import { Nodes } from "./nodes.ts";

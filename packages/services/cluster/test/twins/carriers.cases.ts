@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { connect, createServer } from "node:net";
-import { carrierPair } from "@coterie/client-protocol/internal";
-import { acceptSimulated, simulatedDialer } from "@coterie/client-protocol/internal/testing";
+import { carrierPair } from "@coterie/service-kit/internal/remote";
+import { acceptSimulated, simulatedDialer } from "@coterie/service-kit/internal/testing";
 import { sleep, systemClock } from "@coterie/host";
 import test from "ava";
 import { WebSocketServer } from "ws";

@@ -1,4 +1,4 @@
-import { StateFiles } from "@coterie/disk-state/internal";
+import { StateFiles } from "@coterie/service-kit/internal/disk";
 
 const bytes = Uint8Array.of(1, 2, 3);
 

@@ -3,7 +3,7 @@ import { readFileSync, realpathSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { realStateDisk } from "@coterie/disk-state/internal";
+import { realStateDisk } from "@coterie/service-kit/internal/disk";
 import { World } from "@coterie/simulation";
 import { fileDisk } from "@coterie/storage";
 import { needs, temporaryFolder } from "@coterie/test-support";

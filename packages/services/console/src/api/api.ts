@@ -7,7 +7,7 @@ import {
   Problem,
   type Routes,
   runRoute,
-} from "@coterie/server-shell/internal/http";
+} from "@coterie/service-kit/internal/http-api";
 import { type Access, type ConsoleRequest, rightsOf } from "../access.ts";
 
 /** A request as it arrives from a server. */

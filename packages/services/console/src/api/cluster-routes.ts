@@ -8,7 +8,7 @@ import {
   type Routes,
   storeKeys,
   stream,
-} from "@coterie/server-shell/internal/http";
+} from "@coterie/service-kit/internal/http-api";
 import type { ConsoleCluster } from "../console-cluster.ts";
 
 const instead = (sentence: string) => (): Promise<never> =>

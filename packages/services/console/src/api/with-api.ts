@@ -7,7 +7,7 @@ import {
   isStream,
   nodeBody,
   sendAnswer,
-} from "@coterie/server-shell/internal/http";
+} from "@coterie/service-kit/internal/http-api";
 import type { ConsoleCluster } from "../console-cluster.ts";
 import { fromFetch, fromNode } from "../http/requests.ts";
 import type { Handler } from "../http/serve.ts";

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import { readBody, readChunks } from "@coterie/node-kit/web-server";
-import { decodeBody, decodeParameters, wellFormed } from "@coterie/server-shell/internal/http";
+import { decodeBody, decodeParameters, wellFormed } from "@coterie/service-kit/internal/http-api";
 import type { ConsoleRequest } from "../access.ts";
 
 /** The longest form. A page has at most 100 rows that can be selected. */

@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { emitWarning, errorText } from "@coterie/node-kit";
-import { Problem } from "@coterie/server-shell/internal/http";
+import { Problem } from "@coterie/service-kit/internal/http-api";
 import type { ConsoleRequest } from "../access.ts";
 import type { Pages } from "../console.ts";
 import type { ConsoleOptions } from "../options.ts";

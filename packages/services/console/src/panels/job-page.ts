@@ -1,5 +1,5 @@
 import { inspect } from "node:util";
-import { traceIdIn } from "@coterie/service-blocks/internal";
+import { traceIdIn } from "@coterie/service-kit/internal";
 import type { Detail, DetailQuery, Fact, Section, Span } from "../detail.ts";
 import { counted, numberIn, shortened, spanText } from "../format.ts";
 import type { Tone } from "../panel.ts";

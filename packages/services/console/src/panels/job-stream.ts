@@ -1,6 +1,6 @@
 import type { Clock } from "@coterie/host";
 import type { Queues } from "@coterie/queue";
-import { StreamText } from "@coterie/service-blocks/internal";
+import { StreamText } from "@coterie/service-kit/internal";
 import type { Section } from "../detail.ts";
 
 /** A reader cannot tell when it has caught up with a job that is still queued. */

@@ -1,7 +1,7 @@
 // What the pages of jobs and of messages have in common.
 import { inspect } from "node:util";
 import type { MessageInfo, Queues } from "@coterie/queue";
-import { demandRemovable } from "@coterie/service-blocks/internal";
+import { demandRemovable } from "@coterie/service-kit/internal";
 import { counted } from "../format.ts";
 import type { Action, ActionContext, Cell, Field, Row } from "../panel.ts";
 import type { QueueReader } from "./queue-reader.ts";

@@ -1,6 +1,6 @@
 // The node finds the problems. The console adds links and buttons.
 import { errorText } from "@coterie/node-kit";
-import { type ListedProblem, statusProblems } from "@coterie/server-shell/internal";
+import { type ListedProblem, statusProblems } from "@coterie/service-kit/internal/node";
 import { historyTitle } from "../actions/action-log.ts";
 import type { ConsoleCluster } from "../console-cluster.ts";
 import { shortened } from "../format.ts";

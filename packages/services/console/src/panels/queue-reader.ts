@@ -1,5 +1,5 @@
 import type { MessageInfo, QueueInfo, Queues } from "@coterie/queue";
-import { internalQueueOf, type QueueOwner } from "@coterie/service-blocks/internal";
+import { internalQueueOf, type QueueOwner } from "@coterie/service-kit/internal";
 import type { ConsoleCluster } from "../console-cluster.ts";
 import { numberIn } from "../format.ts";
 import type { Page, PageQuery, Row } from "../panel.ts";

@@ -1,5 +1,5 @@
 import type { MessageInfo, Queue } from "@coterie/queue";
-import { demandRemovable } from "@coterie/service-blocks/internal";
+import { demandRemovable } from "@coterie/service-kit/internal";
 import { counted, durationText } from "../format.ts";
 import type { Cell, Panel, Row } from "../panel.ts";
 import { failedTitle } from "./failed-jobs.ts";

@@ -1,5 +1,5 @@
 import { OptionError, type Wait } from "@coterie/host";
-import { SessionRequests } from "@coterie/service-blocks/internal";
+import { SessionRequests } from "@coterie/service-kit/internal";
 import { limits } from "../core/limits.ts";
 import type { File } from "../core/machine.ts";
 import { isWithin } from "../core/path.ts";

@@ -16,7 +16,7 @@ import {
   type SessionDemand,
   SessionKeeper,
   waitForGroup,
-} from "@coterie/service-blocks/internal";
+} from "@coterie/service-kit/internal";
 import { coordinationFloor, type Listener } from "../core/machine.ts";
 import type { LocksPage, SessionsPage } from "../core/overview.ts";
 import type { Renewal } from "../core/sessions.ts";

@@ -1,6 +1,6 @@
 import { type Clock, TimeoutError, type Wait } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
-import { rethrowAfter } from "@coterie/service-blocks/internal";
+import { rethrowAfter } from "@coterie/service-kit/internal";
 import type { Changes } from "../core/history.ts";
 import { limits } from "../core/limits.ts";
 import type { Command, Condition, File, Result } from "../core/machine.ts";

@@ -1,5 +1,5 @@
 import { BusyError, type Clock, Waiting, withoutContext } from "@coterie/host";
-import { insist, SessionRequests } from "@coterie/service-blocks/internal";
+import { insist, SessionRequests } from "@coterie/service-kit/internal";
 import type { Grant } from "../core/locks.ts";
 import type { Result } from "../core/machine.ts";
 import type { Claims } from "../core/sessions.ts";

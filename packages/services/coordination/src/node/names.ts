@@ -1,6 +1,6 @@
 import type { NodeId, Wait } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
-import { insist } from "@coterie/service-blocks/internal";
+import { insist } from "@coterie/service-kit/internal";
 import type { Content } from "../core/state.ts";
 import type { Files } from "../files.ts";
 import { checkOptionNames } from "../options.ts";

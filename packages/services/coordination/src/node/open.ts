@@ -1,7 +1,7 @@
 import type { Closable, Host } from "@coterie/host";
 import { presumeVersion } from "@coterie/log-engine";
 import { chooseOptions, closable, requireHost } from "@coterie/node-kit";
-import { openGroup } from "@coterie/service-blocks/internal";
+import { openGroup } from "@coterie/service-kit/internal";
 import { coordinationFloor, coordinationMachine } from "../core/machine.ts";
 import { type CoordinationOptions, coordinationTable, membersOf, timesOf } from "../options.ts";
 import { clientRequests } from "./clients/client-requests.ts";

@@ -1,6 +1,6 @@
 import { type Clock, OptionError, TimeoutError, type Wait } from "@coterie/host";
 import { sleepUntil } from "@coterie/node-kit";
-import { rethrowAfter } from "@coterie/service-blocks/internal";
+import { rethrowAfter } from "@coterie/service-kit/internal";
 import { limits } from "../core/limits.ts";
 import type { Command, Query, Revocation } from "../core/machine.ts";
 import type { LocksPage, OverviewQuery, SessionsPage } from "../core/overview.ts";

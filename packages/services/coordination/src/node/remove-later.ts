@@ -1,5 +1,5 @@
 import { TimeoutError } from "@coterie/host";
-import { insist } from "@coterie/service-blocks/internal";
+import { insist } from "@coterie/service-kit/internal";
 import type { Files } from "../files.ts";
 
 /** How long to wait before a removal that may be lost is repeated. */

@@ -1,4 +1,4 @@
-import { keepPolling, type Link, RemoteLog } from "@coterie/client-protocol/internal";
+import { keepPolling, type Link, RemoteLog } from "@coterie/service-kit/internal/remote";
 import { StoppedError, TimeoutError, type Wait } from "@coterie/host";
 import type { LogStatus, ReadOptions } from "@coterie/log-engine";
 import { Deadline } from "@coterie/node-kit";

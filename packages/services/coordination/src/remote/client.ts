@@ -1,4 +1,4 @@
-import { AccessDeniedError, type Link } from "@coterie/client-protocol/internal";
+import { AccessDeniedError, type Link } from "@coterie/service-kit/internal/remote";
 import { type Host, OptionError, type Wait } from "@coterie/host";
 import { chooseOptions, closable } from "@coterie/node-kit";
 import { leaveBarrier } from "../node/barrier.ts";

@@ -10,7 +10,7 @@ import {
   type Methods,
   type ServedLog,
   whole,
-} from "@coterie/client-protocol/internal/gateway";
+} from "@coterie/service-kit/internal/gateway";
 import { OptionError } from "@coterie/host";
 import type { Answer, Command, Query, Result, Revocation } from "../core/machine.ts";
 import { type Coordination, CoordinationNode } from "../node/coordination.ts";

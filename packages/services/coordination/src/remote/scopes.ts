@@ -1,5 +1,5 @@
 // Which scopes a request needs. A scope's prefix applies to the names of locks and to paths.
-import { type Access, denied, type Right } from "@coterie/client-protocol/internal/gateway";
+import { type Access, denied, type Right } from "@coterie/service-kit/internal/gateway";
 import type { Order, Question } from "../core/machine.ts";
 import type { OverviewQuery } from "../core/overview.ts";
 

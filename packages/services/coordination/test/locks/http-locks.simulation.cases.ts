@@ -1,4 +1,4 @@
-import { HeldLocks } from "@coterie/server-shell/internal/http";
+import { HeldLocks } from "@coterie/service-kit/internal/http-api";
 import test from "ava";
 import { Group } from "../support/group.ts";
 

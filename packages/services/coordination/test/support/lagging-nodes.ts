@@ -1,4 +1,4 @@
-import { LaggingLog } from "@coterie/service-blocks/test/lagging-log";
+import { LaggingLog } from "@coterie/service-kit/test/lagging-log";
 import { ManualClock } from "@coterie/test-support";
 import { limits } from "../../src/core/limits.ts";
 import { coordinationMachine } from "../../src/core/machine.ts";

@@ -1,7 +1,7 @@
 // What workflows and the node know of each other, beyond the public types.
 import { StoppedError } from "@coterie/host";
 import { describeError, shareClass } from "@coterie/node-kit";
-import { type StandardSchema, type TraceContext, validateInput } from "@coterie/service-blocks/internal";
+import { type StandardSchema, type TraceContext, validateInput } from "@coterie/service-kit/internal";
 import type { AnyDefinition, ObjectContext } from "../definition.ts";
 import type { OuterKeys } from "./connections.ts";
 import type { Counters } from "./counters.ts";

@@ -1,5 +1,5 @@
 import { setMaxListeners } from "node:events";
-import { ChangeWaiter } from "@coterie/service-blocks/internal";
+import { ChangeWaiter } from "@coterie/service-kit/internal";
 import type { Lease } from "@coterie/store";
 import { GatewayError } from "../client/error.ts";
 import { ConnectionKeys, connectMethod, type StoredConnection } from "../core/connections.ts";

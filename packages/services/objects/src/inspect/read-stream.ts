@@ -1,4 +1,4 @@
-import { StreamText } from "@coterie/service-blocks/internal";
+import { StreamText } from "@coterie/service-kit/internal";
 import { decodeBroadcast } from "../core/audience.ts";
 import { eventsOf } from "../workflows/results/streams.ts";
 import { type FoundRecord, keysAt, type Reading } from "./reading.ts";

@@ -1,5 +1,5 @@
 import type { Cancel } from "@coterie/host";
-import { ChangeWaiter, type ClockJumps } from "@coterie/service-blocks/internal";
+import { ChangeWaiter, type ClockJumps } from "@coterie/service-kit/internal";
 import { StoreLimitError } from "@coterie/store";
 import { type Due, dueKey, dueValue, type KeyRange, ObjectKeys } from "../core/keys.ts";
 import { shares } from "../core/storage/reserve-shares.ts";

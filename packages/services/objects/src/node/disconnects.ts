@@ -1,5 +1,5 @@
 import { errorText } from "@coterie/node-kit";
-import { ChangeWaiter } from "@coterie/service-blocks/internal";
+import { ChangeWaiter } from "@coterie/service-kit/internal";
 import { ConnectionKeys, disconnectMethod, type StoredConnection } from "../core/connections.ts";
 import { isNamed } from "../core/error-names.ts";
 import { decode } from "../core/values/json.ts";

@@ -1,6 +1,6 @@
 import { type Cancel, type Host, nextOpening, StoppedError, type Wait, withoutContext } from "@coterie/host";
 import { type Chosen, chooseOptions, endsWithin } from "@coterie/node-kit";
-import { ChangeWaiter, ClockJumps } from "@coterie/service-blocks/internal";
+import { ChangeWaiter, ClockJumps } from "@coterie/service-kit/internal";
 import type { Store } from "@coterie/store";
 import { reserveKeys } from "@coterie/store/internal/face";
 import { checkWait, demandLimit, whole } from "../call-checks.ts";

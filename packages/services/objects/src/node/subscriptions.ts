@@ -1,5 +1,5 @@
 import { BusyError, type Cancel, StoppedError, TimeoutError, withoutContext } from "@coterie/host";
-import { ChangeWaiter } from "@coterie/service-blocks/internal";
+import { ChangeWaiter } from "@coterie/service-kit/internal";
 import { type Entry, historyId, type Keys } from "@coterie/store";
 import { isClient } from "../core/addresses.ts";
 import { decodeBroadcast } from "../core/audience.ts";

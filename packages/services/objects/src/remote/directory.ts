@@ -1,5 +1,5 @@
 import { type Clock, sleep } from "@coterie/host";
-import { ChangeWaiter } from "@coterie/service-blocks/internal";
+import { ChangeWaiter } from "@coterie/service-kit/internal";
 import { decodeMember, type Member, Placement } from "../core/placement.ts";
 import type { Listed, Listing, Roster } from "../node/wiring.ts";
 

@@ -1,5 +1,5 @@
 import { type Clock, sleep } from "@coterie/host";
-import { Batcher } from "@coterie/service-blocks/internal";
+import { Batcher } from "@coterie/service-kit/internal";
 import type { Store } from "@coterie/store";
 import { type Due, type KeyRange, ObjectKeys } from "../core/keys.ts";
 import type { Placement } from "../core/placement.ts";

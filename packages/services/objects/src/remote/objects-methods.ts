@@ -9,7 +9,7 @@ import {
   type Methods,
   text,
   whole,
-} from "@coterie/client-protocol/internal/gateway";
+} from "@coterie/service-kit/internal/gateway";
 import { OptionError, sleep } from "@coterie/host";
 import type { Store } from "@coterie/store";
 import { clientAddress } from "../core/addresses.ts";

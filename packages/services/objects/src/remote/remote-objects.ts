@@ -4,7 +4,7 @@ import {
   keepPolling,
   type Link,
   UnsupportedError,
-} from "@coterie/client-protocol/internal";
+} from "@coterie/service-kit/internal/remote";
 import { type Cancel, type Host, sleep, type Wait, withoutContext } from "@coterie/host";
 import { closable } from "@coterie/node-kit";
 import { LeaseLostError, type Store, StoreLimitError } from "@coterie/store";

@@ -1,4 +1,4 @@
-import type { Caller, Right } from "@coterie/client-protocol/internal/gateway";
+import type { Caller, Right } from "@coterie/service-kit/internal/gateway";
 import { dataPrefix, indexPrefix, limitsPrefix, removedKey, reserveKey, runsPrefix } from "../core/keys.ts";
 import { pausedKey } from "../node/pause.ts";
 import { defaultPrefix as prefix } from "../options.ts";

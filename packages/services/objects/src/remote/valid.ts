@@ -10,9 +10,9 @@ import {
   optional,
   text,
   whole,
-} from "@coterie/client-protocol/internal/gateway";
+} from "@coterie/service-kit/internal/gateway";
 import { OptionError } from "@coterie/host";
-import { validTraceContext } from "@coterie/service-blocks/internal";
+import { validTraceContext } from "@coterie/service-kit/internal";
 import { clientOf } from "../core/addresses.ts";
 import { isResponse, type Message } from "../core/calls/messages.ts";
 import { errorOf, isFailure } from "../core/calls/outcome.ts";

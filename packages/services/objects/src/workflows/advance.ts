@@ -1,5 +1,5 @@
 import { messagesOf } from "@coterie/node-kit";
-import { validateInput } from "@coterie/service-blocks/internal";
+import { validateInput } from "@coterie/service-kit/internal";
 import { isInvalidInput, runtimeOf } from "../core/runtime.ts";
 import { encode } from "../core/values/json.ts";
 import { warnIfGoingOn } from "../legacy/open-cancellations.ts";

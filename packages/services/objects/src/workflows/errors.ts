@@ -22,7 +22,7 @@ export class StepFailedError extends Error {
   static readonly shared?: unknown = /* @__PURE__ */ shareClass(StepFailedError, "objects.StepFailedError");
 }
 
-export { NonRetryableError } from "@coterie/service-blocks/internal";
+export { NonRetryableError } from "@coterie/service-kit/internal";
 
 /**
  * The event that the workflow was waiting for did not arrive in time.

@@ -1,4 +1,4 @@
-export { eventStream, type OutputStream, type StreamStatus } from "@coterie/service-blocks/internal";
+export { eventStream, type OutputStream, type StreamStatus } from "@coterie/service-kit/internal";
 export { defineWorkflow, type WorkflowDefinition } from "./define.ts";
 export * from "./errors.ts";
 export { connectTasks, type WorkflowTasks } from "./jobs/tasks.ts";

@@ -1,6 +1,6 @@
 import { OptionError } from "@coterie/host";
 import { type Chosen, describeError, type OptionRule, type OptionTable } from "@coterie/node-kit";
-import { isStandardSchema } from "@coterie/service-blocks/internal";
+import { isStandardSchema } from "@coterie/service-kit/internal";
 import { errorLengthMax } from "../core/limits.ts";
 import { decode, encodePart } from "../core/values/json.ts";
 import { WorkflowUsageError } from "./errors.ts";

@@ -2,7 +2,7 @@
 
 import { OptionError } from "@coterie/host";
 import { chooseOptions } from "@coterie/node-kit";
-import { drawKey, type StandardSchema, traceIdIn, validateInput } from "@coterie/service-blocks/internal";
+import { drawKey, type StandardSchema, traceIdIn, validateInput } from "@coterie/service-kit/internal";
 import { hooksKey, limiterName, runtimeOf, startAccepted, type WorkflowHooks } from "../core/runtime.ts";
 import { type ObjectType, typeOf } from "../core/types.ts";
 import { encode } from "../core/values/json.ts";

@@ -1,6 +1,6 @@
 // The spans of a run. All are children of the span of its start, which has ended, so a killed process leaves none without a parent.
 // The workflow's function has no active span. Spans come from work that really runs and from commits, so a replay repeats none.
-import { activeTracer, type Span, type SpanAttributes } from "@coterie/service-blocks/internal";
+import { activeTracer, type Span, type SpanAttributes } from "@coterie/service-kit/internal";
 import { runAttributes, runtimeOf } from "../core/runtime.ts";
 import type { Command } from "./replay/execution.ts";
 import type { RunObject } from "./state.ts";

@@ -1,6 +1,6 @@
 // What a run stores. The state has only what is still open; each ended step is an item, which is written once.
 import { hash } from "node:crypto";
-import { drawKey, type TraceContext } from "@coterie/service-blocks/internal";
+import { drawKey, type TraceContext } from "@coterie/service-kit/internal";
 import type { ObjectContext } from "../definition.ts";
 import type { EndedStep, ErrorInfo, RunStatus, StartOptions, StepKind } from "./types.ts";
 

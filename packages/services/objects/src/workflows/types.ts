@@ -1,6 +1,6 @@
 import type { Storable } from "@coterie/host";
 import type { ErrorInfo as CauseInfo, NoFaults } from "@coterie/node-kit";
-import type { StandardSchema } from "@coterie/service-blocks/internal";
+import type { StandardSchema } from "@coterie/service-kit/internal";
 import type { Objects } from "../definition.ts";
 
 /** What `run.step` passes to its work. A release may add members. */

@@ -1,6 +1,6 @@
 // Three nodes and their clients, in virtual time.
 import { deepEqual } from "node:assert/strict";
-import { Access } from "@coterie/client-protocol/internal/gateway";
+import { Access } from "@coterie/service-kit/internal/gateway";
 import { withHost } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";

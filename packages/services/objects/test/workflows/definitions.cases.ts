@@ -1,4 +1,4 @@
-import { keyedBy, keyOption } from "@coterie/service-blocks/internal";
+import { keyedBy, keyOption } from "@coterie/service-kit/internal";
 import test from "ava";
 import { z } from "zod";
 import { connectTasks, defineWorkflow } from "../../src/workflows/index.ts";

@@ -1,6 +1,6 @@
-import { isUnavailable } from "@coterie/disk-state/internal";
+import { isUnavailable } from "@coterie/service-kit/internal/disk";
 import { type Host, StoppedError } from "@coterie/host";
-import { ChangeWaiter } from "@coterie/service-blocks/internal";
+import { ChangeWaiter } from "@coterie/service-kit/internal";
 import { pagesOf } from "../core/collections.ts";
 import type { Command } from "../core/commands.ts";
 import type { QueuesMachine } from "../core/machine.ts";

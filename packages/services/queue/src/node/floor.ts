@@ -1,5 +1,5 @@
 import type { Clock, Wait } from "@coterie/host";
-import { VersionFloor } from "@coterie/service-blocks/internal";
+import { VersionFloor } from "@coterie/service-kit/internal";
 import type { Command } from "../core/commands.ts";
 import type { QueuesMachine } from "../core/machine.ts";
 import type { Addition } from "../core/operations.ts";

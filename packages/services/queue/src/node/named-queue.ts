@@ -1,7 +1,7 @@
 import { type Cancel, OptionError, TimeoutError, type Wait, type Waiting } from "@coterie/host";
 import { hookOf, isOwnHandler } from "@coterie/host/internal";
 import type { ReadOptions } from "@coterie/log-engine";
-import { rethrowAfter } from "@coterie/service-blocks/internal";
+import { rethrowAfter } from "@coterie/service-kit/internal";
 import { values } from "@coterie/state-machine";
 import type { Command, CommandOf, Peeked } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";

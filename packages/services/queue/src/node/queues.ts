@@ -1,9 +1,9 @@
 import { join } from "node:path";
-import { ifAvailable } from "@coterie/disk-state/internal";
+import { ifAvailable } from "@coterie/service-kit/internal/disk";
 import { type Cancel, Events, type Host, OptionError, StoppedError, type Wait, Waiting } from "@coterie/host";
 import { type FollowedMember, presumeVersion } from "@coterie/log-engine";
 import { type Chosen, chooseOptions, requireHost } from "@coterie/node-kit";
-import { LogClock, type LogTime, openGroup, type VersionFloor } from "@coterie/service-blocks/internal";
+import { LogClock, type LogTime, openGroup, type VersionFloor } from "@coterie/service-kit/internal";
 import type { Command } from "../core/commands.ts";
 import { Machine, type QueuesMachine } from "../core/machine.ts";
 import type { Message } from "../core/message.ts";

@@ -1,4 +1,4 @@
-import { ifAvailable } from "@coterie/disk-state/internal";
+import { ifAvailable } from "@coterie/service-kit/internal/disk";
 import { type Cancel, Events, type Host } from "@coterie/host";
 import type { Command } from "../core/commands.ts";
 import type { QueuesMachine } from "../core/machine.ts";

@@ -1,5 +1,5 @@
 // The arguments and results of the gateway's methods. Within a major release, fields may only be added.
-import type { RemoteLog } from "@coterie/client-protocol/internal";
+import type { RemoteLog } from "@coterie/service-kit/internal/remote";
 import type { Answer, Command, Query, Result } from "../core/commands.ts";
 import type { MessageNews } from "../core/history/life.ts";
 import type { QueueSettings } from "../core/settings/settings.ts";

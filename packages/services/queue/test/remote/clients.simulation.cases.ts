@@ -1,6 +1,6 @@
-import { AccessDeniedError, RemoteLog } from "@coterie/client-protocol/internal";
-import { Access } from "@coterie/client-protocol/internal/gateway";
-import { simulatedLink } from "@coterie/client-protocol/internal/testing";
+import { AccessDeniedError, RemoteLog } from "@coterie/service-kit/internal/remote";
+import { Access } from "@coterie/service-kit/internal/gateway";
+import { simulatedLink } from "@coterie/service-kit/internal/testing";
 import { calmRaft } from "@coterie/raft/test/calm-raft";
 import { World } from "@coterie/simulation";
 import test from "ava";

@@ -1,6 +1,6 @@
 // A gateway treats a message the same in each command that can carry it, whatever comes before or after it.
 import { deepEqual } from "node:assert/strict";
-import { Access } from "@coterie/client-protocol/internal/gateway";
+import { Access } from "@coterie/service-kit/internal/gateway";
 import test from "ava";
 import { ClientCommands } from "../../src/remote/gateway/client-commands.ts";
 import { clientQuotas } from "../../src/remote/gateway/client-quotas.ts";

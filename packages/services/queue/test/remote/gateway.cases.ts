@@ -1,4 +1,4 @@
-import { Access } from "@coterie/client-protocol/internal/gateway";
+import { Access } from "@coterie/service-kit/internal/gateway";
 import { OptionError } from "@coterie/host";
 import { encodePooled } from "@coterie/state-machine";
 import { depth, isShort } from "@coterie/test-support";

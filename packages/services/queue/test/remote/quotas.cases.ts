@@ -1,5 +1,5 @@
 // The limits that a gateway applies to all queues together.
-import { Access } from "@coterie/client-protocol/internal/gateway";
+import { Access } from "@coterie/service-kit/internal/gateway";
 import test from "ava";
 import { Machine } from "../../src/core/machine.ts";
 import { ClientCommands } from "../../src/remote/gateway/client-commands.ts";

@@ -1,6 +1,6 @@
 import { seededRandom } from "@coterie/host";
 import { chooseOptions } from "@coterie/node-kit";
-import { LaggingLog } from "@coterie/service-blocks/test/lagging-log";
+import { LaggingLog } from "@coterie/service-kit/test/lagging-log";
 import { ManualClock } from "@coterie/test-support";
 import { connect, serve } from "../../simulation/clients.ts";
 import { limits } from "../../src/core/limits.ts";

@@ -11,7 +11,7 @@ import {
   LogClock,
   type Task,
   takeFitting,
-} from "../src/internal.ts";
+} from "../../src/blocks/index.ts";
 
 test("items that are added while a batch is in flight go with the next one", async (t) => {
   const sent: number[][] = [];

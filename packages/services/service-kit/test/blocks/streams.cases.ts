@@ -1,7 +1,7 @@
 import { sleepUntil } from "@coterie/node-kit";
 import { ManualClock } from "@coterie/test-support";
 import test from "ava";
-import { abortableStream, ChunkWriter, eventStream, type StreamEvent } from "../src/internal.ts";
+import { abortableStream, ChunkWriter, eventStream, type StreamEvent } from "../../src/blocks/index.ts";
 
 function setUp(send: () => Promise<void> = async () => {}) {
   const clock = new ManualClock();

@@ -1,6 +1,6 @@
 import test from "ava";
-import { kinds, messagesIn } from "../src/frames.ts";
-import { Wire } from "../src/wire.ts";
+import { kinds, messagesIn } from "../../src/client-protocol/frames.ts";
+import { Wire } from "../../src/client-protocol/wire.ts";
 
 /** Two ends of a fast link. The returned function sends a value, and counts the turns of the event loop until it has arrived. */
 function connection() {

@@ -1,8 +1,8 @@
 // Large values and overload on a client's connection.
 import { ManualClock } from "@coterie/test-support";
 import test from "ava";
-import { kinds } from "../src/frames.ts";
-import { Wire } from "../src/wire.ts";
+import { kinds } from "../../src/client-protocol/frames.ts";
+import { Wire } from "../../src/client-protocol/wire.ts";
 import { networkOf } from "./support/networks.ts";
 
 const long = { timeoutMs: 600_000 };

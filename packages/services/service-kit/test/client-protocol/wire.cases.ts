@@ -1,6 +1,6 @@
 import test from "ava";
-import { kinds, messagesIn } from "../src/frames.ts";
-import { Wire } from "../src/wire.ts";
+import { kinds, messagesIn } from "../../src/client-protocol/frames.ts";
+import { Wire } from "../../src/client-protocol/wire.ts";
 
 /** Sends 25 parcels a second. The round trip is one second at first. Other traffic then adds a queue of two seconds. */
 function queuedBehindOthers(kind, bytes) {

@@ -4,7 +4,7 @@ import { BusyError } from "@coterie/host";
 import { FileSystem } from "@coterie/storage/internal";
 import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
-import { realStateDisk, StateFiles } from "../src/internal.ts";
+import { realStateDisk, StateFiles } from "../../src/disk-state/index.ts";
 
 test.serial("syncs and writers wait for a free file descriptor", async (t) => {
   const root = temporaryFolder(t);

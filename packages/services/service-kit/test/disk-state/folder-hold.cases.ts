@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { createHost, FolderInUseError, withHost } from "@coterie/host";
 import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
-import { StateFiles } from "../src/internal.ts";
+import { StateFiles } from "../../src/disk-state/index.ts";
 
 async function setUp(t) {
   const directory = temporaryFolder(t);

@@ -1,5 +1,5 @@
 import test from "ava";
-import { RowCache } from "../src/internal.ts";
+import { RowCache } from "../../src/disk-state/index.ts";
 
 const ids = (from: number, to: number): number[] => Array.from({ length: to - from }, (_, i) => from + i);
 

@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { temporaryFolder } from "@coterie/test-support";
 import { realSyncs, syncsFolders } from "@coterie/test-support/real-syncs";
 import test from "ava";
-import { writeCopy } from "../src/file-copies.ts";
-import { realStateDisk, StateFiles } from "../src/internal.ts";
+import { writeCopy } from "../../src/disk-state/file-copies.ts";
+import { realStateDisk, StateFiles } from "../../src/disk-state/index.ts";
 
 const withFolders = test.serial.runIf(syncsFolders);
 

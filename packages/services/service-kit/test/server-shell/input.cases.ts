@@ -3,7 +3,7 @@
 import { seededRandom, TimeoutError } from "@coterie/host";
 import { divertWarnings, parseExactJson } from "@coterie/node-kit";
 import test from "ava";
-import { parseChanges, problemOf } from "../src/internal-http.ts";
+import { parseChanges, problemOf } from "../../src/server-shell/http-api/index.ts";
 
 function warningsOf(act) {
   const warnings = [];

@@ -1,6 +1,6 @@
 import { createZmqTransport } from "@coterie/transport";
 import test from "ava";
-import { linkOptions } from "../src/node/encryption.ts";
+import { linkOptions } from "../../src/server-shell/node/encryption.ts";
 
 test("a server without flags for its links admits no other process [slow]", async (t) => {
   const listen = "tcp://127.0.0.1:*";

@@ -3,7 +3,7 @@ export const planted = [
   {
     name: "unsynced-marker",
     what: "does not sync a marker",
-    file: "../service-blocks/src/marker.ts",
+    file: "./src/blocks/marker.ts",
     find: "}))[Symbol.asyncDispose]();\n    await disk.syncFolder(this.#folder)",
     replace: "}))[Symbol.asyncDispose]();\n    await Promise.resolve()",
     test: "test/syncs.cases.ts",

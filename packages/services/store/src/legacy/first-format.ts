@@ -1,6 +1,6 @@
 // Release 0.1.0 wrote the first format, which has no checksums. `versions` contains all versions, numbered in the order of the changes.
 // Each revision is a row of `history`, with the numbers of its first and last version. `rest` contains the rows `counts`, `head` and `last`.
-import type { Row, SqliteFile } from "@coterie/disk-state/internal";
+import type { Row, SqliteFile } from "@coterie/service-kit/internal/disk";
 import type { ReplicaRecords } from "@coterie/state-machine";
 import { compact, toLatin1 } from "../core/encoding/codec.ts";
 import { begin, type Head, keyValue } from "../core/encoding/snapshot.ts";

@@ -1,6 +1,6 @@
 import type { Clock, Wait } from "@coterie/host";
 import { type FollowedLog, presumeVersion } from "@coterie/log-engine";
-import { VersionFloor } from "@coterie/service-blocks/internal";
+import { VersionFloor } from "@coterie/service-kit/internal";
 import type { Command, Query, Result } from "../core/commands.ts";
 import type { StoreMachine } from "../core/machine.ts";
 import type { Changeable } from "./replicas/voters.ts";

@@ -1,4 +1,4 @@
-import { ifAvailable, isUnavailable } from "@coterie/disk-state/internal";
+import { ifAvailable, isUnavailable } from "@coterie/service-kit/internal/disk";
 import type { Host, Wait } from "@coterie/host";
 import {
   type FollowedLog,
@@ -8,7 +8,7 @@ import {
   type ReadOptions,
   StoppedError,
 } from "@coterie/log-engine";
-import { LogClock, rethrowAfter } from "@coterie/service-blocks/internal";
+import { LogClock, rethrowAfter } from "@coterie/service-kit/internal";
 import type { LogPosition } from "@coterie/state-machine";
 import type { Command, Query, Result } from "../core/commands.ts";
 import { contains, type KeyRange } from "../core/key-range.ts";

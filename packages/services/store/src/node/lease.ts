@@ -1,5 +1,5 @@
 import { type Cancel, type Clock, type Wait, withoutContext } from "@coterie/host";
-import { LeaseDeadline } from "@coterie/service-blocks/internal";
+import { LeaseDeadline } from "@coterie/service-kit/internal";
 import type { Command } from "../core/commands.ts";
 import { LeaseLostError } from "../errors.ts";
 import type { Lease } from "../store.ts";

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { type Closable, type Host, type NodeId, sleep } from "@coterie/host";
 import { closable, refuseAsync, requireHost } from "@coterie/node-kit";
 import { createRpc } from "@coterie/node-kit/rpc";
-import * as kit from "@coterie/service-blocks/internal";
+import * as kit from "@coterie/service-kit/internal";
 import type { Command, Query, Result } from "../core/commands.ts";
 import { groupsMax } from "../core/keyspace/keyspace.ts";
 import { Machine, type StoreMachine } from "../core/machine.ts";

@@ -1,5 +1,5 @@
 // Bounds the work and the size of the results that a client's request causes.
-import type { Caller } from "@coterie/client-protocol/internal/gateway";
+import type { Caller } from "@coterie/service-kit/internal/gateway";
 import { hasFewKeys } from "../core/batch.ts";
 import { isListing, type Operation, type Query, type Transaction } from "../core/commands.ts";
 import { isOneKey, type KeyRange, oneKey } from "../core/key-range.ts";

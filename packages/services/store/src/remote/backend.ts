@@ -1,4 +1,4 @@
-import type { Call, ServedLog } from "@coterie/client-protocol/internal/gateway";
+import type { Call, ServedLog } from "@coterie/service-kit/internal/gateway";
 import type { ReadOptions } from "@coterie/log-engine";
 import type { Command, Query, Result, Transaction } from "../core/commands.ts";
 import type { Bytes } from "../core/key-range.ts";

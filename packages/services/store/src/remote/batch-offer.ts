@@ -1,4 +1,4 @@
-import type { RemoteLog } from "@coterie/client-protocol/internal";
+import type { RemoteLog } from "@coterie/service-kit/internal/remote";
 import { withoutContext } from "@coterie/host";
 import { endsWithin } from "@coterie/node-kit";
 import type { BatchOffer } from "../node/base.ts";

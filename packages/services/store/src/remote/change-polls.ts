@@ -1,4 +1,4 @@
-import { type Call, logReply } from "@coterie/client-protocol/internal/gateway";
+import { type Call, logReply } from "@coterie/service-kit/internal/gateway";
 import { StoppedError } from "@coterie/host";
 import { errorText } from "@coterie/node-kit";
 import { detached, sizeOf, type Version } from "../core/keyspace/versions.ts";

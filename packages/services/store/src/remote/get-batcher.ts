@@ -1,7 +1,7 @@
 import type { Clock } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
 import { Deadline } from "@coterie/node-kit";
-import { Batcher } from "@coterie/service-blocks/internal";
+import { Batcher } from "@coterie/service-kit/internal";
 import type { Bytes } from "../core/key-range.ts";
 import type { KeyValue } from "../core/keyspace/versions.ts";
 import { type BatchedCall, inBatches } from "../node/writes/batched-calls.ts";

@@ -1,4 +1,4 @@
-import { ifAvailable } from "@coterie/disk-state/internal";
+import { ifAvailable } from "@coterie/service-kit/internal/disk";
 import { type Command, isListing, type Query, type Result } from "../core/commands.ts";
 import type { State } from "../core/state.ts";
 import { StoreOptionError } from "../errors.ts";

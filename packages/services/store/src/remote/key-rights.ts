@@ -1,4 +1,4 @@
-import { type Caller, denied, type Right } from "@coterie/client-protocol/internal/gateway";
+import { type Caller, denied, type Right } from "@coterie/service-kit/internal/gateway";
 import { bytesOf, textOf } from "../bytes.ts";
 import type { Operation, Transaction } from "../core/commands.ts";
 import { type KeyRange, keysWithPrefix, oneKey } from "../core/key-range.ts";

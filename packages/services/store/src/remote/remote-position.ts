@@ -1,4 +1,4 @@
-import type { CallOptions } from "@coterie/client-protocol/internal";
+import type { CallOptions } from "@coterie/service-kit/internal/remote";
 import type { Cancel, Clock } from "@coterie/host";
 import type { KeyRange } from "../core/key-range.ts";
 import type { Version } from "../core/keyspace/versions.ts";

@@ -1,4 +1,4 @@
-import { type Link, RemoteLog, receivedError, type SentError } from "@coterie/client-protocol/internal";
+import { type Link, RemoteLog, receivedError, type SentError } from "@coterie/service-kit/internal/remote";
 import { type Cancel, type Host, StoppedError, type Wait } from "@coterie/host";
 import { type LogStatus, OutcomeUnknownError, type ReadOptions } from "@coterie/log-engine";
 import { closable } from "@coterie/node-kit";

@@ -8,7 +8,7 @@ import {
   optional,
   text,
   whole,
-} from "@coterie/client-protocol/internal/gateway";
+} from "@coterie/service-kit/internal/gateway";
 import { keyBytesMax } from "../bytes.ts";
 import { batchLimits, type Write } from "../core/batch.ts";
 import type { Command, Comparison, Operation, Query, Transaction } from "../core/commands.ts";

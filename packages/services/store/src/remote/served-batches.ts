@@ -1,6 +1,6 @@
 // A gateway's end of a client's batches.
-import { AccessDeniedError, sentError } from "@coterie/client-protocol/internal";
-import type { Call } from "@coterie/client-protocol/internal/gateway";
+import { AccessDeniedError, sentError } from "@coterie/service-kit/internal/remote";
+import type { Call } from "@coterie/service-kit/internal/gateway";
 import {
   type Batch,
   type BatchResult,

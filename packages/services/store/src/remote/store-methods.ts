@@ -1,4 +1,4 @@
-import { AccessDeniedError } from "@coterie/client-protocol/internal";
+import { AccessDeniedError } from "@coterie/service-kit/internal/remote";
 import {
   type Call,
   type Caller,
@@ -7,7 +7,7 @@ import {
   logReply,
   type Methods,
   whole,
-} from "@coterie/client-protocol/internal/gateway";
+} from "@coterie/service-kit/internal/gateway";
 import type { Clock } from "@coterie/host";
 import { type BatchResult, batchLimits, fitsBatches } from "../core/batch.ts";
 import { batchVersion, type Command, type Done } from "../core/commands.ts";

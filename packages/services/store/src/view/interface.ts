@@ -1,5 +1,5 @@
 import type { Wait } from "@coterie/host";
-import type { StandardSchema } from "@coterie/service-blocks/internal";
+import type { StandardSchema } from "@coterie/service-kit/internal";
 import type { GetOptions, RangeOptions, WatchOptions } from "../store.ts";
 import type { PutOptions } from "../transaction.ts";
 

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { kindOfValue } from "@coterie/node-kit";
-import { parseInput, type StandardSchema } from "@coterie/service-blocks/internal";
+import { parseInput, type StandardSchema } from "@coterie/service-kit/internal";
 import type { Entry } from "../entry.ts";
 import { StoreOptionError, StoreValueError } from "../errors.ts";
 import { asJson, withUnseen } from "./unseen-data.ts";

@@ -1,6 +1,6 @@
 import { BusyError, type Wait } from "@coterie/host";
 import { refuseUnknown } from "@coterie/node-kit";
-import { isStandardSchema } from "@coterie/service-blocks/internal";
+import { isStandardSchema } from "@coterie/service-kit/internal";
 import type { Keys } from "../bytes.ts";
 import type { Entry } from "../entry.ts";
 import { StoreOptionError } from "../errors.ts";

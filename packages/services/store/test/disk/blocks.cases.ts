@@ -4,7 +4,7 @@ import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { gunzipSync } from "node:zlib";
-import { Parts, SqliteFile } from "@coterie/disk-state/internal";
+import { Parts, SqliteFile } from "@coterie/service-kit/internal/disk";
 import { seededRandom } from "@coterie/host";
 import { ManualClock } from "@coterie/test-support";
 import test from "ava";

@@ -4,7 +4,7 @@ import { basename, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { isDeepStrictEqual } from "node:util";
 import { gunzipSync } from "node:zlib";
-import { KeyIndex, keyIndexSchema, Parts, SqliteFile } from "@coterie/disk-state/internal";
+import { KeyIndex, keyIndexSchema, Parts, SqliteFile } from "@coterie/service-kit/internal/disk";
 import { FileSystem } from "@coterie/storage/internal";
 import { idle, ManualClock } from "@coterie/test-support";
 import test from "ava";

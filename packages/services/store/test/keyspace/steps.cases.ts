@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
-import { SqliteFile } from "@coterie/disk-state/internal";
+import { SqliteFile } from "@coterie/service-kit/internal/disk";
 import { createHost } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
 import test from "ava";

@@ -1,7 +1,7 @@
 // Results that are too large for one answer of a gateway.
 import { join } from "node:path";
-import { carrierPair, Link } from "@coterie/client-protocol/internal";
-import { Access, Gateway } from "@coterie/client-protocol/internal/gateway";
+import { carrierPair, Link } from "@coterie/service-kit/internal/remote";
+import { Access, Gateway } from "@coterie/service-kit/internal/gateway";
 import { createHost } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
 import test from "ava";

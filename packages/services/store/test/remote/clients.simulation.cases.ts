@@ -1,12 +1,12 @@
 // What only clients have: scopes, and the loss of their gateway.
 
-import { RemoteLog } from "@coterie/client-protocol/internal";
-import { Access } from "@coterie/client-protocol/internal/gateway";
+import { RemoteLog } from "@coterie/service-kit/internal/remote";
+import { Access } from "@coterie/service-kit/internal/gateway";
 import { values } from "@coterie/state-machine";
 import { depth } from "@coterie/test-support";
 import test from "ava";
 import * as fc from "fast-check";
-import { servedLogLimits } from "../../../../foundation/client-protocol/src/gateway/served-log.ts";
+import { servedLogLimits } from "../../../service-kit/src/client-protocol/gateway/served-log.ts";
 import { run } from "../support/run.ts";
 import { clients, gateways } from "../support/stores.ts";
 

@@ -1,7 +1,7 @@
 // Clients of a sharded store, through gateways that hold no replica.
 
-import { Access, Gateway } from "@coterie/client-protocol/internal/gateway";
-import { serveSimulated, simulatedLink } from "@coterie/client-protocol/internal/testing";
+import { Access, Gateway } from "@coterie/service-kit/internal/gateway";
+import { serveSimulated, simulatedLink } from "@coterie/service-kit/internal/testing";
 import { OutcomeUnknownError, StoppedError, TimeoutError } from "@coterie/log-engine";
 import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";

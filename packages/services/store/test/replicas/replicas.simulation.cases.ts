@@ -1,6 +1,6 @@
 // A node that joins and leaves a shard, and asks its members in the meantime.
 
-import { LaggingLog } from "@coterie/service-blocks/test/lagging-log";
+import { LaggingLog } from "@coterie/service-kit/test/lagging-log";
 import { World } from "@coterie/simulation";
 import { sleep } from "@coterie/simulation/test/waiting";
 import test from "ava";

@@ -1,4 +1,4 @@
-import { LaggingLog } from "@coterie/service-blocks/test/lagging-log";
+import { LaggingLog } from "@coterie/service-kit/test/lagging-log";
 import { ManualClock } from "@coterie/test-support";
 import { Machine } from "../../src/core/machine.ts";
 import { stateLimits } from "../../src/core/state.ts";

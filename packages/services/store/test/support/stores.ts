@@ -1,5 +1,5 @@
-import { Gateway } from "@coterie/client-protocol/internal/gateway";
-import { serveSimulated, simulatedLink } from "@coterie/client-protocol/internal/testing";
+import { Gateway } from "@coterie/service-kit/internal/gateway";
+import { serveSimulated, simulatedLink } from "@coterie/service-kit/internal/testing";
 import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
 import test from "ava";

@@ -1,6 +1,6 @@
 // Each rule for a call holds alone, and at each position of a batch. Add a row for each new rule.
 import { deepEqual } from "node:assert/strict";
-import { Access } from "@coterie/client-protocol/internal/gateway";
+import { Access } from "@coterie/service-kit/internal/gateway";
 import { asRunningWork } from "@coterie/node-kit";
 import test from "ava";
 import { run } from "../support/run.ts";

@@ -1,11 +1,11 @@
 // The calls of one turn share a log entry and a client's call, but behave as if each were alone.
 import { mock } from "node:test";
-import { Access } from "@coterie/client-protocol/internal/gateway";
+import { Access } from "@coterie/service-kit/internal/gateway";
 import { asRunningWork } from "@coterie/node-kit";
 import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
 import test from "ava";
-import { Connection } from "../../../../foundation/client-protocol/src/gateway/connection.ts";
+import { Connection } from "../../../service-kit/src/client-protocol/gateway/connection.ts";
 import { createStore } from "../../src/index.ts";
 import { withoutResults } from "../../src/without-results.ts";
 import { run } from "../support/run.ts";

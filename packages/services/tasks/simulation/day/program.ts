@@ -1,7 +1,7 @@
 import type { Host, NodeId } from "@coterie/host";
 import { createQueues, type Queues } from "@coterie/queue";
 import { createRaft } from "@coterie/raft";
-import { ChangeWaiter } from "@coterie/service-blocks/internal";
+import { ChangeWaiter } from "@coterie/service-kit/internal";
 import { createTasks, type ScheduleOptions, type TaskContext, type TasksHandle } from "../../src/index.ts";
 import type { Attempt, History, Job, Life } from "./history.ts";
 

@@ -7,7 +7,7 @@ import {
   type OwningRun,
   ownerOption,
   traceOption,
-} from "@coterie/service-blocks/internal";
+} from "@coterie/service-kit/internal";
 import { checkInput, type DefinedTask, hasInputSchema, type NewTask } from "../definition.ts";
 import { knownOptions } from "../known-options.ts";
 import type { TaskMessage } from "../stored-tasks.ts";

@@ -8,7 +8,7 @@ import {
   rawInput,
   type Span,
   type TraceContext,
-} from "@coterie/service-blocks/internal";
+} from "@coterie/service-kit/internal";
 import {
   type AnyTaskDefinition,
   checkInput,

@@ -1,7 +1,7 @@
 import { type Cancel, type Host, type NodeId, nextOpening, OptionError, withoutContext } from "@coterie/host";
 import { syncResult } from "@coterie/node-kit";
 import { type Consumer, type Delivery, type Queue, type Queues, reasonOf } from "@coterie/queue";
-import { Batcher } from "@coterie/service-blocks/internal";
+import { Batcher } from "@coterie/service-kit/internal";
 import { type Channel, jsonCodec } from "@coterie/transport";
 import { isPolicy, type WorkOptions } from "../options.ts";
 import { AssignedWorker } from "./assigned-worker.ts";

@@ -8,7 +8,7 @@ import {
   NoMessageError,
   type Queues,
 } from "@coterie/queue";
-import { abortableStream, type StreamEvent, traceIdIn } from "@coterie/service-blocks/internal";
+import { abortableStream, type StreamEvent, traceIdIn } from "@coterie/service-kit/internal";
 import { type AnyTaskDefinition, nameOf } from "../definition.ts";
 import { errorOf, TaskNotFoundError } from "../errors.ts";
 import { knownOptions } from "../known-options.ts";

@@ -1,4 +1,4 @@
-import { keepPolling, type Link } from "@coterie/client-protocol/internal";
+import { keepPolling, type Link } from "@coterie/service-kit/internal/remote";
 import { type Host, OptionError } from "@coterie/host";
 import { chooseOptions } from "@coterie/node-kit";
 import { GroupLimitError, QueueFullError, type Queues } from "@coterie/queue";

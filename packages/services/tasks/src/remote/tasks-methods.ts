@@ -8,7 +8,7 @@ import {
   oneOf,
   optional,
   text,
-} from "@coterie/client-protocol/internal/gateway";
+} from "@coterie/service-kit/internal/gateway";
 import { BusyError, OptionError } from "@coterie/host";
 import type { Queues } from "@coterie/queue";
 import { chooseScheduleOptions } from "../options.ts";

@@ -1,6 +1,6 @@
 import type { Random } from "@coterie/host";
 import type { HeldMessage } from "@coterie/queue/internal";
-import type { InvalidInputError } from "@coterie/service-blocks/internal";
+import type { InvalidInputError } from "@coterie/service-kit/internal";
 import type { TaskMessage } from "../stored-tasks.ts";
 
 /** With the delays below, this many refusals take about three hours. */

@@ -1,7 +1,7 @@
 import type { Host, Wait } from "@coterie/host";
 import { Deadline } from "@coterie/node-kit";
 import type { MessageInfo, MessagesPage, Queues } from "@coterie/queue";
-import { rethrowAfter } from "@coterie/service-blocks/internal";
+import { rethrowAfter } from "@coterie/service-kit/internal";
 import { ignoreMissing } from "../queues/queue-tail.ts";
 import type { StoredTasks, TaskMessage } from "../stored-tasks.ts";
 

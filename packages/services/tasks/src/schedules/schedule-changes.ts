@@ -1,7 +1,7 @@
 import { type Cancel, type Clock, OptionError, StoppedError, TimeoutError } from "@coterie/host";
 import { sleepUntil } from "@coterie/node-kit";
 import { reasonOf } from "@coterie/queue";
-import { Batcher } from "@coterie/service-blocks/internal";
+import { Batcher } from "@coterie/service-kit/internal";
 import { isPassing } from "../transient-errors.ts";
 import { type Declaration, identityOf, titleOf } from "./declaration.ts";
 import { type Action, changesMax, declaredMax, type ScheduleStore } from "./schedule-store.ts";

@@ -1,7 +1,7 @@
 import { type Cancel, type Host, OptionError } from "@coterie/host";
 import { type CallParts, callHandler, type HandlerCall, hookOf, reportFailure } from "@coterie/host/internal";
 import type { HeldMessage } from "@coterie/queue/internal";
-import type { Span } from "@coterie/service-blocks/internal";
+import type { Span } from "@coterie/service-kit/internal";
 
 /** A handler that obeys its time limit throws within this time, and so needs no separate report. */
 const reactionMs = 1_000;

@@ -1,6 +1,6 @@
 import type { Clock } from "@coterie/host";
 import { type Delivery, reasonOf } from "@coterie/queue";
-import { ChunkWriter } from "@coterie/service-blocks/internal";
+import { ChunkWriter } from "@coterie/service-kit/internal";
 import { values } from "@coterie/state-machine";
 import { ProgressReports } from "../progress.ts";
 

@@ -3,7 +3,7 @@ import { beginWork, type HandlerCall, handlerSignal } from "@coterie/host/intern
 import { isDate } from "@coterie/node-kit";
 import { type Delivery, DeliveryCancelledError, reasonOf } from "@coterie/queue";
 import type { HeldMessage } from "@coterie/queue/internal";
-import { InvalidInputError, retryDelayOf, type Span, validateInput } from "@coterie/service-blocks/internal";
+import { InvalidInputError, retryDelayOf, type Span, validateInput } from "@coterie/service-kit/internal";
 import { type ChildResult, childResultOf } from "../adding/flows.ts";
 import { type AnyTaskDefinition, isDefinition, nameOf } from "../definition.ts";
 import { TaskFailedError, TaskPostponedError } from "../errors.ts";

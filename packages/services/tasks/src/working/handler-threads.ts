@@ -8,7 +8,7 @@ import {
   rebuildError,
   within,
 } from "@coterie/node-kit";
-import { activeTracer, NonRetryableError } from "@coterie/service-blocks/internal";
+import { activeTracer, NonRetryableError } from "@coterie/service-kit/internal";
 import type { TaskContext } from "./attempts.ts";
 import { childForThread } from "./lost-outputs.ts";
 import { packForThread, packingSource, unpackFromThread } from "./thread-values.ts";

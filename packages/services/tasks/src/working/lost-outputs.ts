@@ -1,5 +1,5 @@
 // A child completes even if its output cannot be kept. A parent that needs that output must not go on without it.
-import { NonRetryableError } from "@coterie/service-blocks/internal";
+import { NonRetryableError } from "@coterie/service-kit/internal";
 import type { ChildResult } from "../adding/flows.ts";
 
 function textOf({ id, error }: ChildResult): string {

@@ -1,6 +1,6 @@
 import type { Host } from "@coterie/host";
 import type { Queues } from "@coterie/queue";
-import { internalQueueOf } from "@coterie/service-blocks/internal";
+import { internalQueueOf } from "@coterie/service-kit/internal";
 import { isTaskMessage } from "../stored-tasks.ts";
 
 const warnEveryMs = 60_000;

@@ -1,4 +1,4 @@
-import { Access } from "@coterie/client-protocol/internal/gateway";
+import { Access } from "@coterie/service-kit/internal/gateway";
 import { createQueues } from "@coterie/queue";
 import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";

@@ -1,8 +1,8 @@
 import type { Cancel, Host, NodeId, Wait } from "@coterie/host";
 import { type Consensus, MembersChangeError } from "@coterie/log-engine";
 import { Deadline } from "@coterie/node-kit";
-import { nodeCall, openCalls } from "@coterie/server-shell/internal";
-import { changeMembers, VoteKeeper } from "@coterie/service-blocks/internal";
+import { nodeCall, openCalls } from "@coterie/service-kit/internal/node";
+import { changeMembers, VoteKeeper } from "@coterie/service-kit/internal";
 import type { BrokerOptions } from "../../options.ts";
 
 /** A node that should vote and does not. */

@@ -1,6 +1,6 @@
 import { createServer, type Socket } from "node:net";
 import { createServer as createSecureServer } from "node:tls";
-import { type ListenerCertificates, listenOn } from "@coterie/server-shell/internal";
+import { type ListenerCertificates, listenOn } from "@coterie/service-kit/internal/node";
 import type { ListenerOptions } from "../../options.ts";
 import type { Listener } from "../broker.ts";
 import { secureOptions } from "./tls.ts";

@@ -1,6 +1,6 @@
 import { brotliDecompressSync, gunzipSync, inflateSync } from "node:zlib";
 import { parseExactJson } from "@coterie/node-kit";
-import { decodeParameters } from "@coterie/server-shell/internal/http";
+import { decodeParameters } from "@coterie/service-kit/internal/http-api";
 
 /** Converts between a format and plain JavaScript values. Two formats are converted into each other through these values. */
 export interface Format {

@@ -1,5 +1,5 @@
 import { printable } from "@coterie/options/internal";
-import type { Changes } from "@coterie/server-shell/internal/http";
+import type { Changes } from "@coterie/service-kit/internal/http-api";
 import type { StoreClient } from "../../client/client.ts";
 import { say } from "../../terminal.ts";
 

@@ -1,7 +1,7 @@
 import type { ClusterStatus, ClusterVersionStatus } from "@coterie/cluster";
 import { splitList } from "@coterie/options";
 import { printable } from "@coterie/options/internal";
-import type { ListedProblem } from "@coterie/server-shell/internal";
+import type { ListedProblem } from "@coterie/service-kit/internal/node";
 import { askGateway, type GatewayOptions, gatewaysOf } from "../../client/gateway.ts";
 import { note, sayResult } from "../../terminal.ts";
 import { table } from "../table.ts";

@@ -1,4 +1,4 @@
-import { missingMajority } from "@coterie/server-shell/internal";
+import { missingMajority } from "@coterie/service-kit/internal/node";
 import { clientOf, type MemberView } from "../../client/client.ts";
 import { isGateway } from "../../client/http.ts";
 import { RequestRefusedError } from "../../errors.ts";

@@ -18,7 +18,7 @@ import {
   processMetrics,
   readTlsFiles,
   surviveReloadSignal,
-} from "@coterie/server-shell/internal";
+} from "@coterie/service-kit/internal/node";
 import { systemClock } from "@coterie/transport";
 import { gatewayPath } from "../../client/http.ts";
 import { parseEndpoint } from "../../endpoint.ts";

@@ -1,6 +1,6 @@
 import { createServer, type Server as HttpServer, type IncomingMessage } from "node:http";
 import { refusalOf } from "@coterie/node-kit/web-server";
-import { addProcessMetrics, MetricsText } from "@coterie/server-shell/internal";
+import { addProcessMetrics, MetricsText } from "@coterie/service-kit/internal/node";
 import type { Server } from "../server.ts";
 import { commandNames, runCommand } from "./admin-commands.ts";
 import { descriptions, monitoredValues } from "./statistics.ts";

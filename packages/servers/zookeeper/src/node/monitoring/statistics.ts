@@ -1,5 +1,5 @@
 // The values that the four-letter words, the admin server and the port for Prometheus report.
-import { processMetrics } from "@coterie/server-shell/internal";
+import { processMetrics } from "@coterie/service-kit/internal/node";
 import { op } from "../../core/codes.ts";
 import type { ClientConnection, Server } from "../server.ts";
 

@@ -2,7 +2,7 @@ import type { Host, NodeId } from "@coterie/host";
 import type { StateCopy } from "@coterie/log-engine";
 import { allowingForLinks, type Deadline } from "@coterie/node-kit";
 import type { RaftGroupsHandle } from "@coterie/raft";
-import { confirmLeader, type OpenGroups, report } from "@coterie/server-shell/internal";
+import { confirmLeader, type OpenGroups, report } from "@coterie/service-kit/internal/node";
 import type { Rpc } from "@coterie/transport";
 import { recordGroup } from "../../peers/groups.ts";
 import { moveLeader } from "../../peers/move-leader.ts";

@@ -4,7 +4,7 @@ import type { Entry, Pause, StateCopy } from "@coterie/log-engine";
 import { Deadline } from "@coterie/node-kit";
 import type { RaftGroupsHandle } from "@coterie/raft";
 import { committedLogOf, holdProposals } from "@coterie/replication";
-import { type Group, nodeCall, type OpenGroups } from "@coterie/server-shell/internal";
+import { type Group, nodeCall, type OpenGroups } from "@coterie/service-kit/internal/node";
 import { values } from "@coterie/state-machine";
 import { bytesCodec, type Codec, type Method, type Rpc } from "@coterie/transport";
 import { discard } from "./consistent-cut.ts";

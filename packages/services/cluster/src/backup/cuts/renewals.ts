@@ -1,5 +1,5 @@
 import { committedLogOf } from "@coterie/replication";
-import type { Group } from "@coterie/server-shell/internal";
+import type { Group } from "@coterie/service-kit/internal/node";
 
 const entriesMax = 256;
 

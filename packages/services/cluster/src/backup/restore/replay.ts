@@ -9,7 +9,7 @@ import { inTurns } from "@coterie/log-engine";
 import { pauseObjects, resumeAdvice } from "@coterie/objects/internal";
 import { QueueElsewhereError, type Queues } from "@coterie/queue";
 import type { RaftGroupsHandle } from "@coterie/raft";
-import { isReservedQueue } from "@coterie/service-blocks/internal";
+import { isReservedQueue } from "@coterie/service-kit/internal";
 import type { Store } from "@coterie/store";
 import type { RecordLog } from "../../core/record.ts";
 import type { Release } from "../../core/release.ts";

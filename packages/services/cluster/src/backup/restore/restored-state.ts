@@ -1,5 +1,5 @@
 import { dirname } from "node:path";
-import { realStateDisk } from "@coterie/disk-state/internal";
+import { realStateDisk } from "@coterie/service-kit/internal/disk";
 import { type Host, sleep } from "@coterie/host";
 import { type Entry, EntryKind, inTurns, logStart, type Position, type StateCopy } from "@coterie/log-engine";
 import { inPieces } from "@coterie/log-engine/internal";

@@ -2,7 +2,7 @@ import { type Cancel, sleep } from "@coterie/host";
 import { nextInstant } from "@coterie/log-engine";
 import { Deadline, endsWithin, errorText } from "@coterie/node-kit";
 import { committedLogOf } from "@coterie/replication";
-import { nodeCall } from "@coterie/server-shell/internal";
+import { nodeCall } from "@coterie/service-kit/internal/node";
 import type { Method } from "@coterie/transport";
 import type { BackupStatus } from "../../cluster.ts";
 import { ClusterBackupError } from "../../errors.ts";

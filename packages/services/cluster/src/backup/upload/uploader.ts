@@ -1,4 +1,4 @@
-import { publicMarkOf } from "@coterie/client-protocol/internal";
+import { publicMarkOf } from "@coterie/service-kit/internal/remote";
 import { allowingForLinks, Deadline } from "@coterie/node-kit";
 import type { ClusterRecord } from "../../core/record.ts";
 import { countsOf, groupsOf } from "../../core/shard-nodes.ts";

@@ -1,4 +1,4 @@
-import type { Access } from "@coterie/client-protocol/internal/gateway";
+import type { Access } from "@coterie/service-kit/internal/gateway";
 import {
   type ApiAnswer,
   type ApiRequest,
@@ -10,7 +10,7 @@ import {
   type Routes,
   stream,
   wholeNumber,
-} from "@coterie/server-shell/internal/http";
+} from "@coterie/service-kit/internal/http-api";
 import { setLimit } from "@coterie/store/internal/face";
 import type { ClusterHandle } from "../../cluster.ts";
 import { readableProblems, readableStatus } from "../../problems/readable.ts";

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import type { Access } from "@coterie/client-protocol/internal/gateway";
+import type { Access } from "@coterie/service-kit/internal/gateway";
 import type { Wait } from "@coterie/host";
 import type { ChildOutcome, LifeState, MessageLife, PutOptions, Queues } from "@coterie/queue";
 import {
@@ -8,8 +8,8 @@ import {
   json,
   Problem,
   wholeNumber,
-} from "@coterie/server-shell/internal/http";
-import { continuing, isReservedQueue, traceIdIn } from "@coterie/service-blocks/internal";
+} from "@coterie/service-kit/internal/http-api";
+import { continuing, isReservedQueue, traceIdIn } from "@coterie/service-kit/internal";
 import type { ClusterHandle } from "../../cluster.ts";
 import { jobOfReceipt, outcomeInReceipt } from "../../legacy/http-receipts.ts";
 import { addingService } from "../../tokens/token-scopes.ts";

@@ -1,4 +1,4 @@
-import type { Access } from "@coterie/client-protocol/internal/gateway";
+import type { Access } from "@coterie/service-kit/internal/gateway";
 import {
   type ApiAnswer,
   type ApiKeys,
@@ -8,7 +8,7 @@ import {
   json,
   type Routes,
   storeKeys,
-} from "@coterie/server-shell/internal/http";
+} from "@coterie/service-kit/internal/http-api";
 import type { ClusterHandle } from "../../cluster.ts";
 import type { Inspector } from "../../inspector.ts";
 import { malformed } from "./values.ts";

@@ -1,6 +1,6 @@
 import type { Wait } from "@coterie/host";
 import type { QueueInfo, Queues } from "@coterie/queue";
-import { internalQueueOf } from "@coterie/service-blocks/internal";
+import { internalQueueOf } from "@coterie/service-kit/internal";
 
 type Listed = QueueInfo & { readonly purpose?: string };
 

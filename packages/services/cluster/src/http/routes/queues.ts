@@ -1,4 +1,4 @@
-import type { Access } from "@coterie/client-protocol/internal/gateway";
+import type { Access } from "@coterie/service-kit/internal/gateway";
 import type { Wait } from "@coterie/host";
 import type { Queue, QueueOptions } from "@coterie/queue";
 import {
@@ -9,8 +9,8 @@ import {
   Problem,
   type Routes,
   wholeNumber,
-} from "@coterie/server-shell/internal/http";
-import { demandRemovable, isReservedQueue } from "@coterie/service-blocks/internal";
+} from "@coterie/service-kit/internal/http-api";
+import { demandRemovable, isReservedQueue } from "@coterie/service-kit/internal";
 import type { ClusterHandle } from "../../cluster.ts";
 import { listedQueues } from "./listed-queues.ts";
 import { jsonBody, malformed, numberOf, plain } from "./values.ts";

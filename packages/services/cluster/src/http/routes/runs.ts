@@ -1,6 +1,6 @@
-import type { Access } from "@coterie/client-protocol/internal/gateway";
+import type { Access } from "@coterie/service-kit/internal/gateway";
 import { defaultPrefix } from "@coterie/objects/internal/remote";
-import { type ApiAnswer, type ApiRequest, json, type Routes } from "@coterie/server-shell/internal/http";
+import { type ApiAnswer, type ApiRequest, json, type Routes } from "@coterie/service-kit/internal/http-api";
 import type { ClusterHandle } from "../../cluster.ts";
 import type { Inspector } from "../../inspector.ts";
 import { runStatuses } from "./openapi.ts";

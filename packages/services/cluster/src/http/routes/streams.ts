@@ -1,7 +1,7 @@
 import { addAbortListener } from "node:events";
 import type { Clock } from "@coterie/host";
-import type { ApiAnswer, ApiRequest } from "@coterie/server-shell/internal/http";
-import { endMessage, keepAliveMs, type OutputStream } from "@coterie/service-blocks/internal";
+import type { ApiAnswer, ApiRequest } from "@coterie/service-kit/internal/http-api";
+import { endMessage, keepAliveMs, type OutputStream } from "@coterie/service-kit/internal";
 import { nextPartHeader } from "../exchange.ts";
 import { plain } from "./values.ts";
 

@@ -6,7 +6,7 @@ import {
   Problem,
   problemOf,
   wholeNumber,
-} from "@coterie/server-shell/internal/http";
+} from "@coterie/service-kit/internal/http-api";
 import { parameters } from "./openapi.ts";
 
 export const malformed = (message: string): Problem => new Problem(400, "MALFORMED_REQUEST", message);

@@ -1,6 +1,6 @@
 import type { Host, NodeId } from "@coterie/host";
 import { sleepUntil } from "@coterie/node-kit";
-import type { OpenGroups } from "@coterie/server-shell/internal";
+import type { OpenGroups } from "@coterie/service-kit/internal/node";
 import { recordGroup } from "../../peers/groups.ts";
 import { type AskingParts, askAll, askEveryMs, searchMs } from "./first-start.ts";
 

@@ -1,7 +1,7 @@
 import type { Membership } from "@coterie/gossip";
 import { type Host, type NodeId, TimeoutError } from "@coterie/host";
 import { endsWithin, sleepUntil } from "@coterie/node-kit";
-import { nodeCall } from "@coterie/server-shell/internal";
+import { nodeCall } from "@coterie/service-kit/internal/node";
 import type { Method, Rpc } from "@coterie/transport";
 import { type FirstStep, firstStep, type Introduction, versionOfFounders } from "../../core/founding.ts";
 import type { RecordLog } from "../../core/record.ts";

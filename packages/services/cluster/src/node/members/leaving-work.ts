@@ -1,7 +1,7 @@
 import type { Membership } from "@coterie/gossip";
 import { type Host, type NodeId, sleep } from "@coterie/host";
 import { allowingForLinks } from "@coterie/node-kit";
-import { nodeCall } from "@coterie/server-shell/internal";
+import { nodeCall } from "@coterie/service-kit/internal/node";
 import type { Method, Rpc } from "@coterie/transport";
 import { isUp, processOf } from "../../peers/metadata.ts";
 

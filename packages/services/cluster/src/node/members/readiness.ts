@@ -1,7 +1,7 @@
 import type { Membership } from "@coterie/gossip";
 import type { Host, NodeId } from "@coterie/host";
 import type { Chosen, Deadline } from "@coterie/node-kit";
-import { collectReports, type OpenGroups } from "@coterie/server-shell/internal";
+import { collectReports, type OpenGroups } from "@coterie/service-kit/internal/node";
 import type { Rpc } from "@coterie/transport";
 import { oddUpTo } from "../../core/next-change.ts";
 import type { VotingOptions } from "../../options.ts";

@@ -1,6 +1,6 @@
 import { type NodeId, TimeoutError } from "@coterie/host";
 import { allowingForLinks, type Deadline } from "@coterie/node-kit";
-import type { Group } from "@coterie/server-shell/internal";
+import type { Group } from "@coterie/service-kit/internal/node";
 import type { ClusterHandle } from "../../cluster.ts";
 import type { ClusterRecord, RecordLog } from "../../core/record.ts";
 import { ClusterMemberError } from "../../errors.ts";

@@ -1,7 +1,7 @@
 import type { Member, Membership } from "@coterie/gossip";
 import type { Cancel, Host, NodeId, Wait } from "@coterie/host";
 import { nextInstant } from "@coterie/log-engine";
-import type { Group, GroupStatus } from "@coterie/server-shell/internal";
+import type { Group, GroupStatus } from "@coterie/service-kit/internal/node";
 import type { Store } from "@coterie/store";
 import { placeReplicas, type ShardView, shardNames, shardsOf } from "@coterie/store/internal/face";
 import type { KnownNode, VoterSettings } from "../../core/next-change.ts";

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { realStateDisk } from "@coterie/disk-state/internal";
+import { realStateDisk } from "@coterie/service-kit/internal/disk";
 import type { Host, StateDisk } from "@coterie/host";
 import { type DiskUse, floorOf, roomOf, type Volume } from "../../core/disk-budget.ts";
 import type { Capacity, LimitedService, Space } from "../../core/quota.ts";

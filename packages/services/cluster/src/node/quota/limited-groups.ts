@@ -1,6 +1,6 @@
 import type { NodeId, Wait } from "@coterie/host";
 import type { QueuesNode } from "@coterie/queue/internal";
-import type { OpenGroups } from "@coterie/server-shell/internal";
+import type { OpenGroups } from "@coterie/service-kit/internal/node";
 import type { Store } from "@coterie/store";
 import { setLimit } from "@coterie/store/internal/face";
 import type { GroupUse } from "../../core/quota.ts";

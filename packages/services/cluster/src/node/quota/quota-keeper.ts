@@ -3,7 +3,7 @@ import { nextInstant } from "@coterie/log-engine";
 import { errorText } from "@coterie/node-kit";
 import type { Queues } from "@coterie/queue";
 import type { QueuesNode } from "@coterie/queue/internal";
-import type { OpenGroups } from "@coterie/server-shell/internal";
+import type { OpenGroups } from "@coterie/service-kit/internal/node";
 import type { Store } from "@coterie/store";
 import { type AgedGroup, reportFullness } from "@coterie/store/internal";
 import { heldGroupsOf, nextChangeOf } from "@coterie/store/internal/face";

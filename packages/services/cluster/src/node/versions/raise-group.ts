@@ -1,5 +1,5 @@
 import { type Cancel, type Clock, withoutContext } from "@coterie/host";
-import type { Group } from "@coterie/server-shell/internal";
+import type { Group } from "@coterie/service-kit/internal/node";
 import type { RecordLog } from "../../core/record.ts";
 
 const retryMs = 30_000;

@@ -12,7 +12,7 @@ import type { DataFormat } from "@coterie/host/internal";
 import { MembersBehindError, presumeVersion } from "@coterie/log-engine";
 import { limitVersion } from "@coterie/log-engine/internal";
 import { Deadline, endsWithin, errorText } from "@coterie/node-kit";
-import { nodeCall } from "@coterie/server-shell/internal";
+import { nodeCall } from "@coterie/service-kit/internal/node";
 import type { Method, Rpc } from "@coterie/transport";
 import type { ClusterVersionStatus } from "../../cluster.ts";
 import { type RecordLog, raising } from "../../core/record.ts";

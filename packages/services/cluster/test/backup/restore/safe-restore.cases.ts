@@ -1,6 +1,6 @@
 // A restore loses no write, revives no token and starts no work against the operator's word.
-import { Access } from "@coterie/client-protocol/internal/gateway";
-import { acceptSimulated, simulatedLink } from "@coterie/client-protocol/internal/testing";
+import { Access } from "@coterie/service-kit/internal/gateway";
+import { acceptSimulated, simulatedLink } from "@coterie/service-kit/internal/testing";
 import { defineObject } from "@coterie/objects";
 import { defineWorkflow } from "@coterie/objects/workflows";
 import test from "ava";

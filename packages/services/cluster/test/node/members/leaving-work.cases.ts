@@ -1,4 +1,4 @@
-import { Link } from "@coterie/client-protocol/internal";
+import { Link } from "@coterie/service-kit/internal/remote";
 import { defineWorkflow } from "@coterie/objects/workflows";
 import test from "ava";
 import { openClient } from "../../../src/client/connect.ts";

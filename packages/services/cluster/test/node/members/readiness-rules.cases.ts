@@ -1,6 +1,6 @@
 // When a node that has caught up lets the next node be stopped.
 import { Deadline } from "@coterie/node-kit";
-import { statusOfAll } from "@coterie/server-shell/internal";
+import { statusOfAll } from "@coterie/service-kit/internal/node";
 import test from "ava";
 import { Readiness } from "../../../src/node/members/readiness.ts";
 import { FakeGroup, outcomeOf, silent, surroundings } from "../../support/fakes.ts";

@@ -1,5 +1,5 @@
 import type { Clock } from "@coterie/host";
-import { ChangeWaiter } from "@coterie/service-blocks/internal";
+import { ChangeWaiter } from "@coterie/service-kit/internal";
 import { changedSince } from "../../core/history.ts";
 import type { Grant } from "../../core/locks.ts";
 import type { Answer, Listener, Query } from "../../core/machine.ts";

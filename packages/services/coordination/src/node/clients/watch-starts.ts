@@ -1,5 +1,5 @@
 import type { Clock } from "@coterie/host";
-import { ChangeWaiter } from "@coterie/service-blocks/internal";
+import { ChangeWaiter } from "@coterie/service-kit/internal";
 import type { Until } from "./long-poll.ts";
 
 /** A client's requests for the first revisions of its watches. Later calls wait for them, so that no watch begins too late. */

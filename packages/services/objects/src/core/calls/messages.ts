@@ -1,4 +1,4 @@
-import type { TraceContext } from "@coterie/service-blocks/internal";
+import type { TraceContext } from "@coterie/service-kit/internal";
 import type { Outcome } from "./outcome.ts";
 import type { CallId } from "./sessions.ts";
 

@@ -1,6 +1,6 @@
 import { StoppedError, TimeoutError, type Wait, withoutContext } from "@coterie/host";
 import { type HandlerCall, runHandler } from "@coterie/host/internal";
-import { type Span, validTraceContext } from "@coterie/service-blocks/internal";
+import { type Span, validTraceContext } from "@coterie/service-kit/internal";
 import { demandLimit, whole } from "../../call-checks.ts";
 import { accessors } from "../../core/accessors.ts";
 import { audienceLine } from "../../core/audience.ts";

@@ -5,7 +5,7 @@ import {
   type SpanAttributes,
   type TraceContext,
   traceOption,
-} from "@coterie/service-blocks/internal";
+} from "@coterie/service-kit/internal";
 import type { Request } from "../../core/calls/messages.ts";
 import { errorOf, isFailure, type Outcome } from "../../core/calls/outcome.ts";
 import { connectMethod, disconnectMethod } from "../../core/connections.ts";

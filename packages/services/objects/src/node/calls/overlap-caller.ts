@@ -1,4 +1,4 @@
-import { ChangeWaiter } from "@coterie/service-blocks/internal";
+import { ChangeWaiter } from "@coterie/service-kit/internal";
 import { accepts, isInvalidInput, startAccepted } from "../../core/runtime.ts";
 import { UnknownMethodError } from "../../errors.ts";
 import { timeoutMsMax } from "../../options.ts";

@@ -1,6 +1,6 @@
 import { type Cancel, sleep, type Wait, withoutContext } from "@coterie/host";
 import { errorText } from "@coterie/node-kit";
-import { ChangeWaiter } from "@coterie/service-blocks/internal";
+import { ChangeWaiter } from "@coterie/service-kit/internal";
 import { type Lease, LeaseLostError, StoreLimitError } from "@coterie/store";
 import { isClient } from "../../core/addresses.ts";
 import { listedMethodsMax, methodLengthMax } from "../../core/limits.ts";

@@ -1,6 +1,6 @@
 import { BusyError, sleep, type Wait } from "@coterie/host";
 import { asRunningWork } from "@coterie/node-kit";
-import { Admission, Batcher, type BatchSize, insist, takeFitting } from "@coterie/service-blocks/internal";
+import { Admission, Batcher, type BatchSize, insist, takeFitting } from "@coterie/service-kit/internal";
 import { asRepeatable, withoutResults } from "@coterie/store/internal/without-results";
 import type { Commit } from "../../core/storage/draft.ts";
 import type { Parts } from "../parts.ts";

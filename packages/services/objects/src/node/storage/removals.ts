@@ -1,5 +1,5 @@
 import { asRunningWork } from "@coterie/node-kit";
-import { Batcher } from "@coterie/service-blocks/internal";
+import { Batcher } from "@coterie/service-kit/internal";
 import type { Condition } from "@coterie/store";
 import { isClient } from "../../core/addresses.ts";
 import { highestSince } from "../../core/calls/sessions.ts";

@@ -1,5 +1,5 @@
 // The names of the queues in which the outcomes of tasks wait for their runs.
-import type { Access, Right } from "@coterie/client-protocol/internal/gateway";
+import type { Access, Right } from "@coterie/service-kit/internal/gateway";
 import { defaultPrefix } from "../../options.ts";
 import { keyOf } from "../state.ts";
 

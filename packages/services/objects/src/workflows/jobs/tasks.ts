@@ -1,5 +1,5 @@
 import { OptionError } from "@coterie/host";
-import { continuing, keyedBy, owning, type TraceContext, untraced } from "@coterie/service-blocks/internal";
+import { continuing, keyedBy, owning, type TraceContext, untraced } from "@coterie/service-kit/internal";
 import { hooksOf } from "../../core/runtime.ts";
 import type { Objects } from "../../definition.ts";
 import { WorkflowUsageError } from "../errors.ts";

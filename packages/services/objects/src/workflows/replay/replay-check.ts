@@ -1,4 +1,4 @@
-import { ChangeWaiter } from "@coterie/service-blocks/internal";
+import { ChangeWaiter } from "@coterie/service-kit/internal";
 import { alarmDue } from "../../core/storage/record.ts";
 import type { Parts } from "../../node/parts.ts";
 import type { Registry } from "../../node/placement/registry.ts";

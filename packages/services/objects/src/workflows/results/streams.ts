@@ -5,7 +5,7 @@ import {
   type OutputStream,
   type StreamEvent,
   type StreamStatus,
-} from "@coterie/service-blocks/internal";
+} from "@coterie/service-kit/internal";
 import { checkWait } from "../../call-checks.ts";
 import { isNamed } from "../../core/error-names.ts";
 import type { Definitions, Objects } from "../../definition.ts";

@@ -1,5 +1,5 @@
 import { deleteOldest, errorText } from "@coterie/node-kit";
-import { ChangeWaiter } from "@coterie/service-blocks/internal";
+import { ChangeWaiter } from "@coterie/service-kit/internal";
 import { fullnessOf } from "@coterie/store/internal/face";
 import { isClient } from "../../core/addresses.ts";
 import { ObjectKeys } from "../../core/keys.ts";

@@ -1,7 +1,7 @@
 // The methods that retry a run, and that pass a retry on between a run and its children and jobs.
 import { OptionError } from "@coterie/host";
 import { chooseOptions, type OptionTable } from "@coterie/node-kit";
-import { validateInput } from "@coterie/service-blocks/internal";
+import { validateInput } from "@coterie/service-kit/internal";
 import { runtimeOf } from "../../core/runtime.ts";
 import { encode } from "../../core/values/json.ts";
 import { WorkflowChangedError, WorkflowUsageError } from "../errors.ts";

@@ -1,6 +1,6 @@
 // A store may have runs that were written without their index. One worker of each type repairs the index, and then marks it.
 import { asRunningWork, errorText } from "@coterie/node-kit";
-import { ChangeWaiter } from "@coterie/service-blocks/internal";
+import { ChangeWaiter } from "@coterie/service-kit/internal";
 import { StoreLimitError } from "@coterie/store";
 import { runsPrefix } from "../../core/keys.ts";
 import type { Parts } from "../../node/parts.ts";

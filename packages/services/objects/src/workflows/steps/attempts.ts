@@ -1,7 +1,7 @@
 import { TimeoutError } from "@coterie/host";
 import { backoffOf } from "@coterie/host/internal";
 import { messagesOf } from "@coterie/node-kit";
-import { retryDelayOf } from "@coterie/service-blocks/internal";
+import { retryDelayOf } from "@coterie/service-kit/internal";
 import { InterruptedError, type Runtime, runtimeOf, suspectFrom } from "../../core/runtime.ts";
 import type { Objects } from "../../definition.ts";
 import { WorkflowUsageError } from "../errors.ts";

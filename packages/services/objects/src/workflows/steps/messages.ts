@@ -1,5 +1,5 @@
 import { messagesOf } from "@coterie/node-kit";
-import { continuing } from "@coterie/service-blocks/internal";
+import { continuing } from "@coterie/service-kit/internal";
 import { removedKey, typePrefix } from "../../core/keys.ts";
 import { accepts, hooksOf, isInvalidInput, limiterName, runtimeOf } from "../../core/runtime.ts";
 import type { Objects } from "../../definition.ts";

@@ -1,6 +1,6 @@
 // What the work of a step gets, and what happens around that work.
 import { type Clock, OptionError, sleep } from "@coterie/host";
-import { ChunkWriter } from "@coterie/service-blocks/internal";
+import { ChunkWriter } from "@coterie/service-kit/internal";
 import { isNamed } from "../../core/error-names.ts";
 import { decode, encodePart } from "../../core/values/json.ts";
 import type { CallOptions, Objects } from "../../definition.ts";

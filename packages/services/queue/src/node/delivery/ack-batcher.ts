@@ -7,7 +7,7 @@ import {
   type Wait,
   Waiting,
 } from "@coterie/host";
-import { type BatchSize, takeFitting } from "@coterie/service-blocks/internal";
+import { type BatchSize, takeFitting } from "@coterie/service-kit/internal";
 import type { Command, Ending } from "../../core/commands.ts";
 import type { AcknowledgeLate } from "../../core/delivery/late-acknowledgements.ts";
 import { limits } from "../../core/limits.ts";

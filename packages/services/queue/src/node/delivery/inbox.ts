@@ -1,6 +1,6 @@
 import { type Cancel, type Clock, type Host, StoppedError, type Wait } from "@coterie/host";
 import type { Chosen } from "@coterie/node-kit";
-import { ChangeWaiter, SessionKeeper, SessionRequests, waitForGroup } from "@coterie/service-blocks/internal";
+import { ChangeWaiter, SessionKeeper, SessionRequests, waitForGroup } from "@coterie/service-kit/internal";
 import type { Result, Wanted } from "../../core/commands.ts";
 import { hasKeyLimits } from "../../core/keys/key-limits.ts";
 import { hasLimits, type QueueSettings } from "../../core/settings/settings.ts";

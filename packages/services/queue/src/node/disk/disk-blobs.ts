@@ -1,5 +1,5 @@
 import { crc32 } from "node:zlib";
-import { bufferOf, type SqliteFile } from "@coterie/disk-state/internal";
+import { bufferOf, type SqliteFile } from "@coterie/service-kit/internal/disk";
 import { byNumber } from "../../core/collections.ts";
 import { DiskSorted, type Shelf } from "./disk-sorted.ts";
 import { lastNumberOf } from "./sort-keys.ts";

@@ -1,4 +1,4 @@
-import { type Bytes, KeyIndex, type SqliteFile } from "@coterie/disk-state/internal";
+import { type Bytes, KeyIndex, type SqliteFile } from "@coterie/service-kit/internal/disk";
 import {
   byNumber,
   byPosting,

@@ -1,4 +1,4 @@
-import { SqliteFile, StateFiles } from "@coterie/disk-state/internal";
+import { SqliteFile, StateFiles } from "@coterie/service-kit/internal/disk";
 import type { Host, StateDisk } from "@coterie/host";
 import type {
   FileTransfer,

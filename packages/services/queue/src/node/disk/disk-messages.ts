@@ -1,4 +1,4 @@
-import { RowCache } from "@coterie/disk-state/internal";
+import { RowCache } from "@coterie/service-kit/internal/disk";
 import { byNumber } from "../../core/collections.ts";
 import { tagBytesOf } from "../../core/history/life.ts";
 import type { Message } from "../../core/message.ts";

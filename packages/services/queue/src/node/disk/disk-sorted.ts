@@ -1,4 +1,4 @@
-import type { Bytes, KeyIndex, SqliteFile } from "@coterie/disk-state/internal";
+import type { Bytes, KeyIndex, SqliteFile } from "@coterie/service-kit/internal/disk";
 import type { Sorted } from "../../core/collections.ts";
 import { type Tree, tree } from "../../core/tree.ts";
 import { entriesIn, type Range, type Ranges } from "./ranges.ts";

@@ -1,5 +1,5 @@
 import { crc32 } from "node:zlib";
-import { bufferOf, type SqliteFile } from "@coterie/disk-state/internal";
+import { bufferOf, type SqliteFile } from "@coterie/service-kit/internal/disk";
 import { encodePooled, values } from "@coterie/state-machine";
 import type { Body } from "../../core/body.ts";
 import { type Message, optionalFields, usual } from "../../core/message.ts";

@@ -1,4 +1,4 @@
-import { type Bytes, KeyIndex, type KeyIndexRoot, type SqliteFile } from "@coterie/disk-state/internal";
+import { type Bytes, KeyIndex, type KeyIndexRoot, type SqliteFile } from "@coterie/service-kit/internal/disk";
 
 /** The entries of one collection in the index: all keys with this prefix. */
 export interface Range {

@@ -1,5 +1,5 @@
 // Keys of the index on disk. Their bytes sort like the fields from which they are made.
-import type { Bytes } from "@coterie/disk-state/internal";
+import type { Bytes } from "@coterie/service-kit/internal/disk";
 
 /** Code units below this one take one byte. The others take 0xff and two more. A text ends with 0. */
 const wide = 0xfe;

@@ -5,7 +5,7 @@ import {
   Parts,
   partsSchema,
   SqliteFile,
-} from "@coterie/disk-state/internal";
+} from "@coterie/service-kit/internal/disk";
 import { NewerDataError, OptionError } from "@coterie/host";
 import { type ReplicaChanges, type ReplicaRecords, values } from "@coterie/state-machine";
 import type { RememberedIds } from "../../core/ids/remembered-ids.ts";

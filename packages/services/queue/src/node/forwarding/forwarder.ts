@@ -1,6 +1,6 @@
-import { ifAvailable } from "@coterie/disk-state/internal";
+import { ifAvailable } from "@coterie/service-kit/internal/disk";
 import { type Host, StoppedError } from "@coterie/host";
-import { LeaderDuty, type Task } from "@coterie/service-blocks/internal";
+import { LeaderDuty, type Task } from "@coterie/service-kit/internal";
 import { CallTimeoutError, RemoteError, UnreachableError } from "@coterie/transport";
 import { bytesOf } from "../../core/body.ts";
 import type { Passed } from "../../core/commands.ts";

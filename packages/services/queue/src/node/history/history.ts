@@ -7,7 +7,7 @@ import {
   type OutputStream,
   type StreamEvent,
   type StreamStatus,
-} from "@coterie/service-blocks/internal";
+} from "@coterie/service-kit/internal";
 import { values } from "@coterie/state-machine";
 import { bytesOf } from "../../core/body.ts";
 import type { Query } from "../../core/commands.ts";

@@ -1,6 +1,6 @@
 import { type Clock, OptionError, sleep, type Wait } from "@coterie/host";
 import { Deadline, refuseUnknown } from "@coterie/node-kit";
-import { rethrowAfter } from "@coterie/service-blocks/internal";
+import { rethrowAfter } from "@coterie/service-kit/internal";
 import { values } from "@coterie/state-machine";
 import type { Command } from "../../core/commands.ts";
 import { historyLimits } from "../../core/history/life.ts";

@@ -1,7 +1,7 @@
 import type { Wait } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
 import type { ErrorInfo } from "@coterie/node-kit";
-import type { OutputStream, StreamEvent } from "@coterie/service-blocks/internal";
+import type { OutputStream, StreamEvent } from "@coterie/service-kit/internal";
 import type { AttemptOutcome, LifeState } from "../../core/history/life.ts";
 
 /** One delivery of a message. A time is undefined if the group did not keep the message's history then. */

@@ -1,6 +1,6 @@
-import { ifAvailable } from "@coterie/disk-state/internal";
+import { ifAvailable } from "@coterie/service-kit/internal/disk";
 import type { Cancel, Clock, Wait } from "@coterie/host";
-import { ChangeWaiter } from "@coterie/service-blocks/internal";
+import { ChangeWaiter } from "@coterie/service-kit/internal";
 import type { MessageNews } from "../../core/history/life.ts";
 import { hasNews } from "../../core/history/lookup.ts";
 import { findNews } from "../../core/history/outcomes.ts";

@@ -1,5 +1,5 @@
 // An id still guards against a repeated put after its message was cancelled. The caller may have wanted a new message.
-import { ifAvailable } from "@coterie/disk-state/internal";
+import { ifAvailable } from "@coterie/service-kit/internal/disk";
 import type { Host } from "@coterie/host";
 import { findLife } from "../../core/history/lookup.ts";
 import type { State } from "../../core/state.ts";

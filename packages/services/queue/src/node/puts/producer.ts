@@ -1,7 +1,7 @@
 import { type Clock, OptionError, TimeoutError, type Wait } from "@coterie/host";
 import type { ProposeOptions, ReplicatedLog, Session } from "@coterie/log-engine";
 import { reserveShare } from "@coterie/node-kit";
-import { Admission, ChangeWaiter } from "@coterie/service-blocks/internal";
+import { Admission, ChangeWaiter } from "@coterie/service-kit/internal";
 import { SessionExpiredError } from "@coterie/state-machine";
 import type { Answer, Command, Put, Query, Refusal, Result } from "../../core/commands.ts";
 import { tagBytesOf } from "../../core/history/life.ts";

@@ -1,5 +1,5 @@
 import { OptionError } from "@coterie/host";
-import { ownerOption } from "@coterie/service-blocks/internal";
+import { ownerOption } from "@coterie/service-kit/internal";
 import { encodePooled } from "@coterie/state-machine";
 import type { CommandOf, Put } from "../../core/commands.ts";
 import type { FlowPut } from "../../core/flows/flows.ts";

@@ -1,5 +1,5 @@
 import { errorText } from "@coterie/node-kit";
-import { retryDelayOf } from "@coterie/service-blocks/internal";
+import { retryDelayOf } from "@coterie/service-kit/internal";
 import { limits } from "../../core/limits.ts";
 import type { NotifyOptions, RejectOptions } from "../../options.ts";
 import { summaryOf } from "./error-summary.ts";

@@ -1,4 +1,4 @@
-import { ifAvailable } from "@coterie/disk-state/internal";
+import { ifAvailable } from "@coterie/service-kit/internal/disk";
 import { isDeadLetter } from "../../core/history/life.ts";
 import type { QueuesMachine } from "../../core/machine.ts";
 import { isExpired, type Message, placeOf } from "../../core/message.ts";

@@ -1,4 +1,4 @@
-import { AccessDeniedError } from "@coterie/client-protocol/internal";
+import { AccessDeniedError } from "@coterie/service-kit/internal/remote";
 import type { Wait } from "@coterie/host";
 import { Deadline } from "@coterie/node-kit";
 import type { Command } from "../../core/commands.ts";

@@ -1,4 +1,4 @@
-import { keepPolling } from "@coterie/client-protocol/internal";
+import { keepPolling } from "@coterie/service-kit/internal/remote";
 import type { Cancel } from "@coterie/host";
 import type { Ending } from "../../core/commands.ts";
 import type { QueueSettings } from "../../core/settings/settings.ts";

@@ -1,4 +1,4 @@
-import { keepPolling } from "@coterie/client-protocol/internal";
+import { keepPolling } from "@coterie/service-kit/internal/remote";
 import { type Cancel, Events } from "@coterie/host";
 import type { GatewayLog } from "../protocol.ts";
 

@@ -1,6 +1,6 @@
-import { AccessDeniedError, keepPolling } from "@coterie/client-protocol/internal";
+import { AccessDeniedError, keepPolling } from "@coterie/service-kit/internal/remote";
 import { type Cancel, sleep } from "@coterie/host";
-import { Batcher } from "@coterie/service-blocks/internal";
+import { Batcher } from "@coterie/service-kit/internal";
 import { limits } from "../../core/limits.ts";
 import { isDenial } from "../../errors.ts";
 import { type NewsListener, NewsListeners, type NewsSource } from "../../node/history/outcomes.ts";

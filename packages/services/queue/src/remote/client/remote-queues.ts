@@ -1,4 +1,4 @@
-import { type Link, RemoteLog } from "@coterie/client-protocol/internal";
+import { type Link, RemoteLog } from "@coterie/service-kit/internal/remote";
 import { type Cancel, type Host, OptionError, StoppedError, type Wait, Waiting } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
 import { chooseOptions } from "@coterie/node-kit";

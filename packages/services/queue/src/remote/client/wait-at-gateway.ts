@@ -1,5 +1,5 @@
 import { BusyError, type Wait } from "@coterie/host";
-import { Admission } from "@coterie/service-blocks/internal";
+import { Admission } from "@coterie/service-kit/internal";
 import { QueueFullError } from "../../errors.ts";
 import type { Lack } from "../../node/puts/wait-for-room.ts";
 import type { GatewayLog } from "../protocol.ts";

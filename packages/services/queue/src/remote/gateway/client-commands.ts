@@ -1,4 +1,4 @@
-import { type Call, type Caller, fieldsByType } from "@coterie/client-protocol/internal/gateway";
+import { type Call, type Caller, fieldsByType } from "@coterie/service-kit/internal/gateway";
 import type { Clock } from "@coterie/host";
 import type { Command, CommandOf, Put } from "../../core/commands.ts";
 import type { Report } from "../../core/history/recorder.ts";

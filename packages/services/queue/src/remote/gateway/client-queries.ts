@@ -1,4 +1,4 @@
-import { type Caller, denied, fieldsByType } from "@coterie/client-protocol/internal/gateway";
+import { type Caller, denied, fieldsByType } from "@coterie/service-kit/internal/gateway";
 import { OptionError } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
 import type { Answer, Found, Query } from "../../core/commands.ts";

@@ -1,4 +1,4 @@
-import { ifAvailable } from "@coterie/disk-state/internal";
+import { ifAvailable } from "@coterie/service-kit/internal/disk";
 import type { Clock } from "@coterie/host";
 import type { Put } from "../../core/commands.ts";
 import type { QueuesMachine } from "../../core/machine.ts";

@@ -1,4 +1,4 @@
-import type { Call, Caller } from "@coterie/client-protocol/internal/gateway";
+import type { Call, Caller } from "@coterie/service-kit/internal/gateway";
 import { limits } from "../../core/limits.ts";
 import { customIdOf, isSkippable, type Message, sizeOf } from "../../core/message.ts";
 import type { QueueSettings } from "../../core/settings/settings.ts";

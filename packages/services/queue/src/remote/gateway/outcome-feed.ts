@@ -1,4 +1,4 @@
-import type { Call, Caller } from "@coterie/client-protocol/internal/gateway";
+import type { Call, Caller } from "@coterie/service-kit/internal/gateway";
 import type { Cancel, Clock } from "@coterie/host";
 import type { Command, Put, Result } from "../../core/commands.ts";
 import type { MessageNews } from "../../core/history/life.ts";

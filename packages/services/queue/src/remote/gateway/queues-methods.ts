@@ -8,10 +8,10 @@ import {
   logReply,
   type Methods,
   whole,
-} from "@coterie/client-protocol/internal/gateway";
+} from "@coterie/service-kit/internal/gateway";
 import { OptionError } from "@coterie/host";
 import type { ProposeOptions, ReadOptions } from "@coterie/log-engine";
-import { ChangeWaiter } from "@coterie/service-blocks/internal";
+import { ChangeWaiter } from "@coterie/service-kit/internal";
 import type { Command, Result } from "../../core/commands.ts";
 import type { Queues } from "../../node/base-queues.ts";
 import { hasSessions } from "../../node/puts/producer.ts";

@@ -11,9 +11,9 @@ import {
   optional,
   text,
   whole,
-} from "@coterie/client-protocol/internal/gateway";
+} from "@coterie/service-kit/internal/gateway";
 import { OptionError } from "@coterie/host";
-import { checkTags } from "@coterie/service-blocks/internal";
+import { checkTags } from "@coterie/service-kit/internal";
 import type { FlowPut } from "../../core/flows/flows.ts";
 import { historyLimits, lifeStates } from "../../core/history/life.ts";
 import { places, states } from "../../core/inspection.ts";

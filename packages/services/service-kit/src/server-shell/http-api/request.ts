@@ -1,5 +1,5 @@
 import type { Wait } from "@coterie/host";
-import type { TraceContext } from "@coterie/service-blocks/internal";
+import type { TraceContext } from "../../blocks/index.ts";
 import { decodeQuery } from "./decoding.ts";
 import { Problem, wellFormed } from "./problem.ts";
 

@@ -1,6 +1,6 @@
 import type { NodeId } from "@coterie/host";
 import type { Consensus, Role } from "@coterie/log-engine";
-import { isChanging } from "@coterie/service-blocks/internal";
+import { isChanging } from "../../blocks/index.ts";
 
 /** This node's member of any replicated group. */
 export type Group = Omit<Consensus<never, never, never, never>, "propose" | "read" | "openSession">;

@@ -3,7 +3,7 @@ import { createServer, type RequestListener } from "node:http";
 import { join, posix } from "node:path";
 import { createHost, type Host, type HostOptions, OptionError, OutdatedFolderError } from "@coterie/host";
 import { PartStack } from "@coterie/host/internal";
-import { Marker, openReports } from "@coterie/service-blocks/internal";
+import { Marker, openReports } from "../../blocks/index.ts";
 import { isDamage } from "@coterie/storage";
 import type { Rpc } from "@coterie/transport";
 import { openCalls, serveGroups } from "./calls.ts";

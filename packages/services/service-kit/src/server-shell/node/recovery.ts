@@ -1,6 +1,6 @@
 import { folderOwner, type NodeId, OptionError, raiseFormat } from "@coterie/host";
 import { noteRecovery } from "@coterie/host/internal";
-import { Marker } from "@coterie/service-blocks/internal";
+import { Marker } from "../../blocks/index.ts";
 import { type Disk, fileDisk, isDamage, lockFolder } from "@coterie/storage";
 
 /** Exists while a recovery has changed only a part of the folder. Such a node must not start. */

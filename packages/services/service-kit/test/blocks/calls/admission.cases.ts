@@ -1,6 +1,6 @@
 import { ManualClock } from "@coterie/test-support";
 import test from "ava";
-import { Admission } from "../../src/internal.ts";
+import { Admission } from "../../../src/blocks/index.ts";
 
 function begin() {
   const clock = new ManualClock();

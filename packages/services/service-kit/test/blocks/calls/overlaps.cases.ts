@@ -12,7 +12,7 @@ import {
   takeFitting,
   VoteKeeper,
   waitForGroup,
-} from "../../src/internal.ts";
+} from "../../../src/blocks/index.ts";
 
 const upTo = (count) => Array.from({ length: count }, (_, i) => i);
 const sleep = (clock, ms) => new Promise((resolve) => clock.wake(clock.now() + ms, resolve));

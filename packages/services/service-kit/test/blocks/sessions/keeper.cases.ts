@@ -3,7 +3,7 @@ import { forEachSeed } from "@coterie/log-engine/test/draws";
 import { ManualClock } from "@coterie/test-support";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { SessionKeeper } from "../../src/internal.ts";
+import { SessionKeeper } from "../../../src/blocks/index.ts";
 
 const leaseMs = 900;
 

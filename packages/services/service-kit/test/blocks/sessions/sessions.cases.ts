@@ -1,7 +1,7 @@
 import { StoppedError, TimeoutError } from "@coterie/host";
 import { ManualClock } from "@coterie/test-support";
 import test from "ava";
-import { SessionKeeper, type SessionKeeperOptions, SessionRequests } from "../../src/internal.ts";
+import { SessionKeeper, type SessionKeeperOptions, SessionRequests } from "../../../src/blocks/index.ts";
 
 type Command = readonly ["open" | "renew" | "close", number?];
 

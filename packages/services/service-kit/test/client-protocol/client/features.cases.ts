@@ -1,6 +1,6 @@
 import test from "ava";
-import { featureNames, features } from "../../src/features.ts";
-import { Link } from "../../src/internal.ts";
+import { featureNames, features } from "../../../src/client-protocol/features.ts";
+import { Link } from "../../../src/client-protocol/index.ts";
 import { echo, gatewaysOf } from "../support/gateways.ts";
 
 test.serial("a client compares its calls with the features of each node that it reaches", async (t) => {

@@ -1,7 +1,7 @@
 import { OptionError, sleep } from "@coterie/host";
 import test from "ava";
-import { encode, FrameWriter, kinds } from "../../src/frames.ts";
-import { carrierPair, isRefusalOf1x, sentError } from "../../src/internal.ts";
+import { encode, FrameWriter, kinds } from "../../../src/client-protocol/frames.ts";
+import { carrierPair, isRefusalOf1x, sentError } from "../../../src/client-protocol/index.ts";
 import { echo, gatewaysOf } from "../support/gateways.ts";
 
 /** A client whose addresses are `old…` for a node of 1.x, `down`, `slow` or `new`. Tests may change the list. */

@@ -1,5 +1,5 @@
 import test from "ava";
-import { keepPolling } from "../../src/internal.ts";
+import { keepPolling } from "../../../src/client-protocol/index.ts";
 import { gatewaysOf } from "../support/gateways.ts";
 
 /** Polls with the given answers, one after the other. Records when each poll begins, and what is taken. */

@@ -2,10 +2,10 @@
 import { sleep } from "@coterie/host";
 import { OutcomeUnknownError } from "@coterie/log-engine";
 import test from "ava";
-import { Sessions } from "../../../state-machine/src/sessions/sessions.ts";
-import { decode, encode } from "../../src/frames.ts";
-import { RemoteLog } from "../../src/internal.ts";
-import { Access, logMethods, whole } from "../../src/internal-gateway.ts";
+import { Sessions } from "../../../../../foundation/state-machine/src/sessions/sessions.ts";
+import { decode, encode } from "../../../src/client-protocol/frames.ts";
+import { RemoteLog } from "../../../src/client-protocol/index.ts";
+import { Access, logMethods, whole } from "../../../src/client-protocol/gateway/index.ts";
 import { gatewaysOf } from "../support/gateways.ts";
 
 /** Two gateways of a log whose state is the list of its commands. A barrier takes 50 ms. */

@@ -1,5 +1,5 @@
 import test from "ava";
-import { Access } from "../../src/internal-gateway.ts";
+import { Access } from "../../../src/client-protocol/gateway/index.ts";
 import { echo, gatewaysOf, never } from "../support/gateways.ts";
 
 test("the connections of one token take only half of the memory, and free it when they end", async (t) => {

@@ -1,4 +1,4 @@
-import { StateFiles } from "@coterie/disk-state/internal";
+import { StateFiles } from "@coterie/service-kit/internal/disk";
 import type { Host, StateDisk } from "@coterie/host";
 import type { LogStatus } from "@coterie/log-engine";
 import type {

@@ -1,4 +1,4 @@
-import type { SqliteFile } from "@coterie/disk-state/internal";
+import type { SqliteFile } from "@coterie/service-kit/internal/disk";
 import { type KeyValue, linked, type Piece, type Version } from "../../core/keyspace/versions.ts";
 import { RevisionBlocks } from "./revision-blocks.ts";
 import { hashOf } from "./row-checksums.ts";

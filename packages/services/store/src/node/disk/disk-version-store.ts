@@ -1,4 +1,4 @@
-import { type IndexPage, KeyIndex, RowCache, type SqliteFile } from "@coterie/disk-state/internal";
+import { type IndexPage, KeyIndex, RowCache, type SqliteFile } from "@coterie/service-kit/internal/disk";
 import { type Bytes, isOneKey, type KeyRange } from "../../core/key-range.ts";
 import {
   detached,

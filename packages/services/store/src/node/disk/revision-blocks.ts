@@ -1,4 +1,4 @@
-import type { SqliteFile } from "@coterie/disk-state/internal";
+import type { SqliteFile } from "@coterie/service-kit/internal/disk";
 import { firstWhere } from "@coterie/state-machine";
 import { decodeBlock, encodeBlock, revisionBytes, type StoredRevision } from "./block-codec.ts";
 import { RowChecksums } from "./row-checksums.ts";

@@ -1,4 +1,4 @@
-import type { SqliteFile } from "@coterie/disk-state/internal";
+import type { SqliteFile } from "@coterie/service-kit/internal/disk";
 
 const rowsMax = 32;
 /** For a larger record, the cost of its own statement does not matter. */

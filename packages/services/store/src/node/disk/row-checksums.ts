@@ -1,5 +1,5 @@
 import { crc32 } from "node:zlib";
-import { bufferOf, type Row, type SqliteFile } from "@coterie/disk-state/internal";
+import { bufferOf, type Row, type SqliteFile } from "@coterie/service-kit/internal/disk";
 
 /** Maps a row's number to 32 bits, so that a sum over many numbers shows a missing row. */
 export function hashOf(number: number): number {

@@ -1,5 +1,5 @@
-import type { FileErrors, OpenState } from "@coterie/disk-state/internal";
-import { keyIndexSchema, Parts, partsSchema, SqliteFile } from "@coterie/disk-state/internal";
+import type { FileErrors, OpenState } from "@coterie/service-kit/internal/disk";
+import { keyIndexSchema, Parts, partsSchema, SqliteFile } from "@coterie/service-kit/internal/disk";
 import { NewerDataError } from "@coterie/host";
 import type { ReplicaChanges, ReplicaRecords } from "@coterie/state-machine";
 import { compact, toLatin1 } from "../../core/encoding/codec.ts";

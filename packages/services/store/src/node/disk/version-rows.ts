@@ -1,4 +1,4 @@
-import type { KeyIndexRoot, Row, SqliteFile } from "@coterie/disk-state/internal";
+import type { KeyIndexRoot, Row, SqliteFile } from "@coterie/service-kit/internal/disk";
 import { type KeyValue, sizeOf } from "../../core/keyspace/versions.ts";
 import { leaseFields, leaseIdOf } from "../../core/lease-id.ts";
 import { RowBuffer } from "./row-buffer.ts";

@@ -1,6 +1,6 @@
 import type { Cancel, Host } from "@coterie/host";
 import { syncResult } from "@coterie/node-kit";
-import { changeMembers, type MemberChange } from "@coterie/service-blocks/internal";
+import { changeMembers, type MemberChange } from "@coterie/service-kit/internal";
 import { type Candidate, placeReplicas } from "../../core/shards/placement.ts";
 import { StoreOptionError } from "../../errors.ts";
 import type { ShardReplica } from "./shard-replica.ts";

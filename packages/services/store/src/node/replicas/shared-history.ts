@@ -1,4 +1,4 @@
-import { Batcher } from "@coterie/service-blocks/internal";
+import { Batcher } from "@coterie/service-kit/internal";
 import type { KeyRange } from "../../core/key-range.ts";
 import { changesIn, type History } from "../../core/shards/shard-summary.ts";
 

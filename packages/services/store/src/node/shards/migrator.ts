@@ -1,6 +1,6 @@
 import { BusyError, type Host, TimeoutError } from "@coterie/host";
 import { Patience } from "@coterie/node-kit";
-import { LeaderDuty } from "@coterie/service-blocks/internal";
+import { LeaderDuty } from "@coterie/service-kit/internal";
 import type { Command, Result } from "../../core/commands.ts";
 import type { Bytes } from "../../core/key-range.ts";
 import { pieceOf } from "../../core/shards/pieces.ts";

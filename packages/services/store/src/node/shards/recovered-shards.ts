@@ -1,5 +1,5 @@
 import type { Host, Wait } from "@coterie/host";
-import { Marker } from "@coterie/service-blocks/internal";
+import { Marker } from "@coterie/service-kit/internal";
 import { nextRepair } from "../../core/shards/owner-repair.ts";
 import { StoreOptionError } from "../../errors.ts";
 import type { GroupParts } from "../group.ts";

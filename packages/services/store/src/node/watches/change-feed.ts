@@ -1,5 +1,5 @@
 import type { Clock } from "@coterie/host";
-import { ChangeWaiter } from "@coterie/service-blocks/internal";
+import { ChangeWaiter } from "@coterie/service-kit/internal";
 import { textOf } from "../../bytes.ts";
 import { fromLatin1 } from "../../core/encoding/codec.ts";
 import type { KeyValue, Version } from "../../core/keyspace/versions.ts";

@@ -1,4 +1,4 @@
-import { ifAvailable } from "@coterie/disk-state/internal";
+import { ifAvailable } from "@coterie/service-kit/internal/disk";
 import type { Cancel } from "@coterie/host";
 import type { KeyRange } from "../../core/key-range.ts";
 import type { Keyspace } from "../../core/keyspace/keyspace.ts";

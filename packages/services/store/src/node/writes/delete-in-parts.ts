@@ -1,5 +1,5 @@
 import type { Clock, Wait } from "@coterie/host";
-import { rethrowAfter } from "@coterie/service-blocks/internal";
+import { rethrowAfter } from "@coterie/service-kit/internal";
 import type { Operation } from "../../core/commands.ts";
 import { type Bytes, type KeyRange, oneKey } from "../../core/key-range.ts";
 import type { Page } from "../../core/keyspace/keyspace.ts";

@@ -1,6 +1,6 @@
 import type { Wait } from "@coterie/host";
 import { reserveShare } from "@coterie/node-kit";
-import { Batcher } from "@coterie/service-blocks/internal";
+import { Batcher } from "@coterie/service-kit/internal";
 import {
   type BatchResult,
   batchLimits,

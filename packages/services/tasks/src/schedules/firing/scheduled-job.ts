@@ -1,6 +1,6 @@
 import type { Random, Wait } from "@coterie/host";
 import type { Queue } from "@coterie/queue";
-import { drawKey } from "@coterie/service-blocks/internal";
+import { drawKey } from "@coterie/service-kit/internal";
 import { endSend, startSend, withTrace } from "../../task-spans.ts";
 import type { ScheduleRecord } from "../records/record-kinds.ts";
 

@@ -1,5 +1,5 @@
 import type { Cancel, Clock } from "@coterie/host";
-import { ClockJumps } from "@coterie/service-blocks/internal";
+import { ClockJumps } from "@coterie/service-kit/internal";
 import type { CronTimes } from "../cron/cron-times.ts";
 
 /** The wall clock is checked at least this often, because it may be adjusted while the schedules wait. */
