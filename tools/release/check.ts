@@ -11,8 +11,8 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { parseArgs } from "node:util";
-import { outputOf } from "../doc-examples/src/programs.ts";
-import { runNode } from "../doc-examples/src/run.ts";
+import { outputOf } from "../e2e/doc-examples/src/programs.ts";
+import { runNode } from "../e2e/doc-examples/src/run.ts";
 import { isInternal } from "../launch/projects.mjs";
 import { run } from "./command.ts";
 import { contentProblems } from "./contents.ts";
@@ -85,7 +85,7 @@ async function runExample(of: Package, folder: string): Promise<void> {
     throw new Error("README.md has no ```ts or ```js example: add one that runs without changes");
   const file = `example.${example.language}`;
   await writeFile(join(folder, file), example.code);
-  const withFixture = [join(workspace, "tools/doc-examples/src/child.ts"), join(folder, file)];
+  const withFixture = [join(workspace, "tools/e2e/doc-examples/src/child.ts"), join(folder, file)];
   const args = example.fixture === undefined ? [file] : [...withFixture, example.fixture];
   await runNode(process.execPath, args, {
     cwd: folder,

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { blocksOf } from "../doc-examples/src/blocks.ts";
+import { blocksOf } from "../e2e/doc-examples/src/blocks.ts";
 import { plainEnvironment } from "./command.ts";
 import { freePort } from "./registry.ts";
 

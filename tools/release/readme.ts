@@ -1,7 +1,7 @@
 export interface Example {
   readonly language: "ts" | "js";
   readonly code: string;
-  /** The fixture of tools/doc-examples that the example needs, such as a cluster for a client. */
+  /** The fixture of tools/e2e/doc-examples that the example needs, such as a cluster for a client. */
   readonly fixture?: string;
 }
 

@@ -41,7 +41,7 @@ const { rules } = parser.renderer;
 const theme = createCssVariablesTheme({ name: "site", variablePrefix: "--code-" });
 const highlighter = await createHighlighter({ themes: [theme], langs: [] });
 
-/** The words after a fence's language are for tools/doc-examples. Only `file=NAME` is shown. */
+/** The words after a fence's language are for tools/e2e/doc-examples. Only `file=NAME` is shown. */
 const languageOf = (fence: Token): string => fence.info.trim().split(/\s+/)[0]!;
 
 rules.fence = (tokens, index) => {

@@ -59,7 +59,7 @@ export const installEach = (results: Results): Promise<void> =>
 export const tryPlatforms = (results: Results): Promise<void> =>
   results.realCheck(
     "platforms",
-    ["node", "tools/platforms/src/main.ts", "--no-build"],
+    ["node", "tools/e2e/platforms/src/main.ts", "--no-build"],
     packed,
     failedPlatformChecks,
   );

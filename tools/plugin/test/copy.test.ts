@@ -80,7 +80,7 @@ inCopy(
     await run("pnpm", "exec", "node", "tools/ci/exports.ts");
     await run("pnpm", "exec", "node", "tools/ci/error-page.ts");
     await run("pnpm", "exec", "node", "--conditions=@coterie/source", "tools/ci/option-tables.ts");
-    for (const check of [["tools/ci/links.ts"], ["tools/doc-examples/src/main.ts", "--source"]])
+    for (const check of [["tools/ci/links.ts"], ["tools/e2e/doc-examples/src/main.ts", "--source"]])
       await run("pnpm", "exec", "node", ...check, "packages/protocols/generated-example", app);
     await run(
       "pnpm",

@@ -9,7 +9,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import { eventually, freePort, needs, until } from "@coterie/test-support";
 import ava, { type ExecutionContext } from "ava";
-import { parseMetrics } from "../../nodes/test/prometheus.ts";
+import { parseMetrics } from "../../e2e/nodes/test/prometheus.ts";
 import { acceptedBy, startClients, write } from "./support/clients.ts";
 import { allProtocols, Deployment, guide, type Node } from "./support/deployment.ts";
 

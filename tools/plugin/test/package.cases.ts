@@ -5,7 +5,7 @@ import { groups } from "../../launch/projects.mjs";
 import packageGenerator from "../src/package/generator.ts";
 import schema from "../src/package/schema.json" with { type: "json" };
 
-const dependents = ["packages/coterie", "tools/doc-examples"];
+const dependents = ["packages/coterie", "tools/e2e/doc-examples"];
 
 function emptyWorkspace(): Tree {
   const tree = createTreeWithEmptyWorkspace();

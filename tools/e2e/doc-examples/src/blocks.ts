@@ -3,7 +3,7 @@ import { globSync, readFileSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 
 /** The root of the repository. */
-export const root: string = resolve(import.meta.dirname, "../../..");
+export const root: string = resolve(import.meta.dirname, "../../../..");
 
 export interface Block {
   /** The line of the opening fence. */

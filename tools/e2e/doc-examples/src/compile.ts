@@ -18,7 +18,7 @@ type Line = readonly [text: string, origin?: number | undefined];
 const isTypeScript = ({ language }: Block): boolean => /^tsx?$/.test(language);
 /** The projects of the guides for frameworks have their own dependencies, and compile themselves. */
 const isChecked = (block: Block): boolean =>
-  isTypeScript(block) && !block.test?.startsWith("tools/frameworks/");
+  isTypeScript(block) && !block.test?.startsWith("tools/e2e/frameworks/");
 const importPattern = /^import (type )?([^;"]+) from ("[^"]+");/gm;
 
 function linesOf(block: Block, code: string = block.code): Line[] {

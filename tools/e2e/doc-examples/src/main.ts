@@ -1,6 +1,6 @@
 // Runs the examples of Markdown pages, or with `--types` compiles them.
 //
-//   node tools/doc-examples/src/main.ts [--source] [--types] [--parallel N] [PATH...]
+//   node tools/e2e/doc-examples/src/main.ts [--source] [--types] [--parallel N] [PATH...]
 import { parseArgs } from "node:util";
 import { blocksOf, pagesIn } from "./blocks.ts";
 import { typeErrorsOf } from "./compile.ts";

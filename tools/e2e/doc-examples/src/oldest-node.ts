@@ -1,11 +1,11 @@
 // The oldest Node.js that the packages support. As a program, this file installs it from npm.
 //
-//   node tools/doc-examples/src/oldest-node.ts
+//   node tools/e2e/doc-examples/src/oldest-node.ts
 import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { runtimeNamed } from "../../platforms/src/runtimes.ts";
-import { oldestNode } from "../../release/packages.ts";
+import { oldestNode } from "../../../release/packages.ts";
 import { root } from "./blocks.ts";
 
 const runtime = runtimeNamed(`node${oldestNode}`);

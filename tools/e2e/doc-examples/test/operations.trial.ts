@@ -9,7 +9,7 @@ import test from "ava";
 import { blocksOf } from "../src/blocks.ts";
 import { createProject } from "../src/run.ts";
 
-const server = join(import.meta.dirname, "../../../packages/servers/server/src/main.ts");
+const server = join(import.meta.dirname, "../../../../packages/servers/server/src/main.ts");
 const codeOf = (page) => blocksOf(`docs/operations/${page}`).find((block) => block.test).code;
 
 // Windows has no signals.

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
-import { installedPackages } from "../../release/readme.ts";
+import { installedPackages } from "../../../release/readme.ts";
 import { blocksOf, pagesIn, root } from "../src/blocks.ts";
 import { faultsOf, isCode } from "../src/programs.ts";
 import { firstExampleOf, readmes } from "./readmes.ts";

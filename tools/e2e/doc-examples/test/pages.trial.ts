@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
-import { publishedPackages } from "../../release/packages.ts";
-import { firstExample } from "../../release/readme.ts";
+import { publishedPackages } from "../../../release/packages.ts";
+import { firstExample } from "../../../release/readme.ts";
 import { type Block, blocksOf, pagesIn, root } from "../src/blocks.ts";
 import { chainsOf, programsOf } from "../src/programs.ts";
 import { runProgram } from "../src/run.ts";

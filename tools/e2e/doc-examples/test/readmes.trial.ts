@@ -5,7 +5,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePort, needs, until } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
-import { oldestNode } from "../../release/packages.ts";
+import { oldestNode } from "../../../release/packages.ts";
 import { blocksOf, root } from "../src/blocks.ts";
 import { oldestNodePath } from "../src/oldest-node.ts";
 import { outputOf } from "../src/programs.ts";

@@ -1,6 +1,6 @@
 // The READMEs of the packages, each with its first example.
 import { join } from "node:path";
-import { packageFolders } from "../../launch/projects.mjs";
+import { packageFolders } from "../../../launch/projects.mjs";
 import { type Block, blocksOf, pagesIn } from "../src/blocks.ts";
 import { isCode } from "../src/programs.ts";
 

@@ -3,8 +3,8 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { root } from "../../launch/projects.mjs";
-import { run } from "../../release/command.ts";
+import { root } from "../../../launch/projects.mjs";
+import { run } from "../../../release/command.ts";
 import { checks } from "./checks.ts";
 import { Project } from "./project.ts";
 

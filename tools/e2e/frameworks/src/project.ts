@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { cp, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { plainEnvironment, run } from "../../release/command.ts";
+import { plainEnvironment, run } from "../../../release/command.ts";
 
 type Variables = Readonly<Record<string, string>>;
 

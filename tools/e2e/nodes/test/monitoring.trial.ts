@@ -19,7 +19,7 @@ import { until } from "./waiting.ts";
 const isInstalled = ["prometheus", "promtool"].every((name) => spawnSync(name, ["--version"]).status === 0);
 const test = needs("Prometheus", isInstalled, ava.serial);
 
-const deploy = join(import.meta.dirname, "../../../packages/services/cluster/deploy");
+const deploy = join(import.meta.dirname, "../../../../packages/services/cluster/deploy");
 const read = (name) => readFileSync(join(deploy, name), "utf8");
 const dashboard = JSON.parse(read("grafana.json"));
 const rules = parse(read("alerts.yaml")).groups.flatMap((group) => group.rules);

@@ -22,7 +22,7 @@ const headers = { authorization: `Bearer ${token}` };
 const logger = { info() {}, warn() {}, error: console.error };
 
 const server = (shards: number): Program => ({
-  main: join(import.meta.dirname, "../../../packages/servers/server/src/main.ts"),
+  main: join(import.meta.dirname, "../../../../packages/servers/server/src/main.ts"),
   start: (node) => ["serve", "--http", node.address("client")],
   variables: (node) => ({
     COTERIE_ID: node.name,

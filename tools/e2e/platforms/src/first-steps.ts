@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePorts } from "@coterie/test-support";
-import { packagePath, root } from "../../launch/projects.mjs";
-import { publishedPackages } from "../../release/packages.ts";
+import { packagePath, root } from "../../../launch/projects.mjs";
+import { publishedPackages } from "../../../release/packages.ts";
 import type { Testbed } from "./testbed.ts";
 
 /** Writes `readme-1.mjs` and `readme-2.mjs`: the first examples of the cluster's README and of the overview. */

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { oldestNode } from "../../release/packages.ts";
+import { oldestNode } from "../../../release/packages.ts";
 import { type Check, features } from "./features.ts";
 import { refusal } from "./first-steps.ts";
 import { buildPackages, createProject } from "./project.ts";

@@ -2,9 +2,9 @@
 import { cpSync, existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { spawnSync } from "cross-spawn";
-import { packageFolders, root } from "../../launch/projects.mjs";
-import { publishedPackages } from "../../release/packages.ts";
-import { packTogether, tarballName } from "../../release/tarballs.ts";
+import { packageFolders, root } from "../../../launch/projects.mjs";
+import { publishedPackages } from "../../../release/packages.ts";
+import { packTogether, tarballName } from "../../../release/tarballs.ts";
 import { writeExamples } from "./first-steps.ts";
 import type { Runtime } from "./runtimes.ts";
 

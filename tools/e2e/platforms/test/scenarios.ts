@@ -8,9 +8,9 @@ import { stateMachine } from "@coterie/state-machine";
 import { crc32, fileDisk } from "@coterie/storage";
 import { createZmqTransport, jsonCodec, memoryNetwork } from "@coterie/transport";
 import { createZab } from "@coterie/zab";
-import { suite as commit } from "../../../packages/protocols/commit/simulation/commit.suite.ts";
-import { suite as dht } from "../../../packages/protocols/dht/simulation/dht-siblings.suite.ts";
-import { suite as gossip } from "../../../packages/protocols/gossip/simulation/gossip.suite.ts";
+import { suite as commit } from "../../../../packages/protocols/commit/simulation/commit.suite.ts";
+import { suite as dht } from "../../../../packages/protocols/dht/simulation/dht-siblings.suite.ts";
+import { suite as gossip } from "../../../../packages/protocols/gossip/simulation/gossip.suite.ts";
 
 const values = stateMachine({
   initial: {} as Record<string, number>,

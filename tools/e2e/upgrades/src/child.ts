@@ -3,7 +3,7 @@ import { flushCompileCache, registerHooks } from "node:module";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { inspect } from "node:util";
-import { packageFolders } from "../../launch/projects.mjs";
+import { packageFolders } from "../../../launch/projects.mjs";
 
 export interface Request {
   readonly number: number;

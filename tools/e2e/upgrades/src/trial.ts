@@ -7,7 +7,7 @@ import { mkdtempSync, openSync, readdirSync, readFileSync, rmSync } from "node:f
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { packageFolders, root } from "../../launch/projects.mjs";
+import { packageFolders, root } from "../../../launch/projects.mjs";
 import type { Reply, Request } from "./child.ts";
 
 export type Release = "last" | "today";
@@ -28,7 +28,7 @@ const { from } = values;
 export const only: string = values.only ?? "";
 // Without this check, a wrong path would compare today's packages with themselves.
 if (!from || !packageFolders(resolve(root, from)).has("cluster")) {
-  console.error("Pass --from with a checkout of the last release. See tools/upgrades/README.md.");
+  console.error("Pass --from with a checkout of the last release. See tools/e2e/upgrades/README.md.");
   process.exit(2);
 }
 export const checkouts: Record<Release, string> = { last: resolve(root, from), today: root };

@@ -45,7 +45,7 @@ export default async function packageGenerator(tree: Tree, options: PackageOptio
   tree.write(readme, `${tree.read(readme, "utf8") ?? ""}- [${name}](${name}): ${description}\n`);
   addReference(tree, root);
   addDependency(tree, "packages/coterie", `@coterie/${name}`, "workspace:^");
-  addDependency(tree, "tools/doc-examples", `@coterie/${name}`, "workspace:*");
+  addDependency(tree, "tools/e2e/doc-examples", `@coterie/${name}`, "workspace:*");
   return () => {
     install(tree);
     pnpm(tree, "exec", "node", "tools/ci/error-page.ts", "--write");

@@ -13,7 +13,7 @@ import { packageFolders, root } from "../../../launch/projects.mjs";
 import appGenerator from "../../src/app/generator.ts";
 
 export const allProtocols = ["clocks", "crdt", "gossip", "hashing", "commit", "raft", "paxos"];
-const endWithParent = new URL("../../../nodes/test/end-with-parent.ts", import.meta.url);
+const endWithParent = new URL("../../../e2e/nodes/test/end-with-parent.ts", import.meta.url);
 const esbuild = new URL("../../../bundle/node_modules/esbuild", import.meta.url);
 export const guide = readFileSync(
   new URL("../../../../docs/guides/run-your-stack.md", import.meta.url),

@@ -4,7 +4,7 @@ import { join, resolve } from "node:path";
 // A path in one string would make every file an input of the cached tests. Only trials and benchmarks use this.
 export const thisCheckout: string = resolve(import.meta.dirname, "..", "..", "..", "..", "..");
 
-/** The checkout of an earlier release that `LAST_RELEASE` names, if any. See tools/upgrades/README.md. */
+/** The checkout of an earlier release that `LAST_RELEASE` names, if any. See tools/e2e/upgrades/README.md. */
 export const lastRelease: string | undefined = process.env.LAST_RELEASE
   ? realpathSync(resolve(thisCheckout, process.env.LAST_RELEASE))
   : undefined;

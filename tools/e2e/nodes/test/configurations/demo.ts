@@ -21,7 +21,7 @@ async function started(joining: Node): Promise<string[]> {
 
 export const demo: Configuration = {
   name: "demo",
-  main: join(import.meta.dirname, "../../../../apps/cluster/src/main.ts"),
+  main: join(import.meta.dirname, "../../../../../apps/cluster/src/main.ts"),
   start: (node) => [
     "node",
     ...flags({

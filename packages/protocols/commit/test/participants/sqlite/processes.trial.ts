@@ -1,4 +1,4 @@
-// Processes with equal participant names share two SQLite files. LAST_RELEASE may name a checkout (see tools/upgrades/README.md).
+// Processes with equal participant names share two SQLite files. LAST_RELEASE may name a checkout (see tools/e2e/upgrades/README.md).
 import { spawn } from "node:child_process";
 import { randomInt } from "node:crypto";
 import { once } from "node:events";
