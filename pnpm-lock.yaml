@@ -417,18 +417,18 @@ importers:
       '@coterie/paxos':
         specifier: workspace:^
         version: link:../../packages/protocols/paxos
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../../packages/foundation/ports
       '@coterie/raft':
         specifier: workspace:^
         version: link:../../packages/protocols/raft
       '@coterie/server':
         specifier: workspace:^
         version: link:../../packages/servers/server
-      '@coterie/server-shell':
-        specifier: workspace:^
-        version: link:../../packages/foundation/server-shell
-      '@coterie/service-blocks':
-        specifier: workspace:^
-        version: link:../../packages/foundation/service-blocks
+      '@coterie/service-kit':
+        specifier: workspace:*
+        version: link:../../packages/services/service-kit
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../../packages/foundation/state-machine
@@ -667,9 +667,9 @@ importers:
       '@coterie/node-kit':
         specifier: workspace:^
         version: link:../../packages/foundation/node-kit
-      '@coterie/server-shell':
-        specifier: workspace:^
-        version: link:../../packages/foundation/server-shell
+      '@coterie/service-kit':
+        specifier: workspace:*
+        version: link:../../packages/services/service-kit
       '@coterie/storage':
         specifier: workspace:^
         version: link:../../packages/foundation/storage
@@ -793,9 +793,6 @@ importers:
       '@coterie/client':
         specifier: workspace:^
         version: link:../services/client
-      '@coterie/client-protocol':
-        specifier: workspace:^
-        version: link:../foundation/client-protocol
       '@coterie/clocks':
         specifier: workspace:^
         version: link:../protocols/clocks
@@ -832,9 +829,6 @@ importers:
       '@coterie/dht':
         specifier: workspace:^
         version: link:../protocols/dht
-      '@coterie/disk-state':
-        specifier: workspace:^
-        version: link:../foundation/disk-state
       '@coterie/election':
         specifier: workspace:^
         version: link:../teaching/election
@@ -886,21 +880,21 @@ importers:
       '@coterie/raft':
         specifier: workspace:^
         version: link:../protocols/raft
+      '@coterie/replication':
+        specifier: workspace:^
+        version: link:../foundation/replication
       '@coterie/server':
         specifier: workspace:*
         version: link:../servers/server
-      '@coterie/server-shell':
+      '@coterie/service-kit':
         specifier: workspace:*
-        version: link:../foundation/server-shell
-      '@coterie/service-blocks':
-        specifier: workspace:*
-        version: link:../foundation/service-blocks
+        version: link:../services/service-kit
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../testing/simulation
       '@coterie/stack':
         specifier: workspace:^
-        version: link:../foundation/stack
+        version: link:../protocols/stack
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../foundation/state-machine
@@ -1133,6 +1127,12 @@ importers:
       '@coterie/node-kit':
         specifier: workspace:*
         version: link:../../foundation/node-kit
+      '@coterie/options':
+        specifier: workspace:^
+        version: link:../../foundation/options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../../foundation/ports
       '@coterie/storage':
         specifier: workspace:^
         version: link:../../foundation/storage
@@ -1232,53 +1232,6 @@ importers:
         specifier: 'catalog:'
         version: 1.66.1
 
-  packages/foundation/client-protocol:
-    dependencies:
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../host
-      '@coterie/log-engine':
-        specifier: workspace:*
-        version: link:../log-engine
-      '@coterie/node-kit':
-        specifier: workspace:^
-        version: link:../node-kit
-      '@coterie/state-machine':
-        specifier: workspace:^
-        version: link:../state-machine
-      '@coterie/storage':
-        specifier: workspace:^
-        version: link:../storage
-      '@coterie/transport':
-        specifier: workspace:*
-        version: link:../transport
-    devDependencies:
-      '@coterie/test-support':
-        specifier: workspace:*
-        version: link:../../../tools/test-support
-
-  packages/foundation/disk-state:
-    dependencies:
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../host
-      '@coterie/log-engine':
-        specifier: workspace:^
-        version: link:../log-engine
-      '@coterie/node-kit':
-        specifier: workspace:^
-        version: link:../node-kit
-      '@coterie/state-machine':
-        specifier: workspace:*
-        version: link:../state-machine
-      '@coterie/storage':
-        specifier: workspace:*
-        version: link:../storage
-    devDependencies:
-      '@coterie/test-support':
-        specifier: workspace:*
-        version: link:../../../tools/test-support
-
   packages/foundation/host:
     dependencies:
       '@coterie/node-kit':
@@ -1312,12 +1265,15 @@ importers:
       '@bufbuild/protobuf':
         specifier: 'catalog:'
         version: 2.17.0
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../host
       '@coterie/node-kit':
         specifier: workspace:^
         version: link:../node-kit
+      '@coterie/options':
+        specifier: workspace:^
+        version: link:../options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../ports
       '@coterie/state-machine':
         specifier: workspace:*
         version: link:../state-machine
@@ -1328,6 +1284,9 @@ importers:
         specifier: workspace:^
         version: link:../transport
     devDependencies:
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../host
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
@@ -1367,70 +1326,23 @@ importers:
 
   packages/foundation/ports: {}
 
-  packages/foundation/server-shell:
+  packages/foundation/replication:
     dependencies:
-      '@coterie/host':
-        specifier: workspace:*
-        version: link:../host
-      '@coterie/log-engine':
-        specifier: workspace:*
-        version: link:../log-engine
-      '@coterie/node-kit':
-        specifier: workspace:^
-        version: link:../node-kit
-      '@coterie/service-blocks':
-        specifier: workspace:*
-        version: link:../service-blocks
-      '@coterie/storage':
-        specifier: workspace:^
-        version: link:../storage
-      '@coterie/transport':
-        specifier: workspace:^
-        version: link:../transport
-    devDependencies:
-      '@coterie/test-support':
-        specifier: workspace:*
-        version: link:../../../tools/test-support
-
-  packages/foundation/service-blocks:
-    dependencies:
-      '@coterie/host':
-        specifier: workspace:*
-        version: link:../host
-      '@coterie/log-engine':
-        specifier: workspace:*
-        version: link:../log-engine
-      '@coterie/node-kit':
-        specifier: workspace:^
-        version: link:../node-kit
-      '@coterie/state-machine':
-        specifier: workspace:^
-        version: link:../state-machine
-      '@coterie/storage':
-        specifier: workspace:^
-        version: link:../storage
-      '@coterie/transport':
-        specifier: workspace:^
-        version: link:../transport
-    devDependencies:
-      '@coterie/test-support':
-        specifier: workspace:*
-        version: link:../../../tools/test-support
-      '@opentelemetry/api':
+      '@bufbuild/protobuf':
         specifier: 'catalog:'
-        version: 1.10.0
-
-  packages/foundation/stack:
-    dependencies:
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../host
+        version: 2.17.0
       '@coterie/log-engine':
         specifier: workspace:*
         version: link:../log-engine
       '@coterie/node-kit':
         specifier: workspace:^
         version: link:../node-kit
+      '@coterie/options':
+        specifier: workspace:^
+        version: link:../options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../ports
       '@coterie/storage':
         specifier: workspace:^
         version: link:../storage
@@ -1438,11 +1350,15 @@ importers:
         specifier: workspace:^
         version: link:../transport
     devDependencies:
-      '@coterie/simulation':
+      '@coterie/host':
         specifier: workspace:^
-        version: link:../../testing/simulation
+        version: link:../host
 
   packages/foundation/state-machine:
+    dependencies:
+      '@coterie/options':
+        specifier: workspace:^
+        version: link:../options
     devDependencies:
       '@coterie/test-support':
         specifier: workspace:*
@@ -1502,6 +1418,10 @@ importers:
         version: 5.0.1
 
   packages/protocols/clocks:
+    dependencies:
+      '@coterie/options':
+        specifier: workspace:^
+        version: link:../../foundation/options
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*
@@ -1518,15 +1438,18 @@ importers:
       '@bufbuild/protobuf':
         specifier: 'catalog:'
         version: 2.17.0
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../../foundation/host
       '@coterie/log-engine':
         specifier: workspace:^
         version: link:../../foundation/log-engine
       '@coterie/node-kit':
         specifier: workspace:^
         version: link:../../foundation/node-kit
+      '@coterie/options':
+        specifier: workspace:^
+        version: link:../../foundation/options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../../foundation/ports
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../../foundation/state-machine
@@ -1543,6 +1466,9 @@ importers:
       '@coterie/checker':
         specifier: workspace:^
         version: link:../../testing/checker
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
       '@coterie/raft':
         specifier: workspace:^
         version: link:../raft
@@ -1585,6 +1511,9 @@ importers:
       '@coterie/clocks':
         specifier: workspace:^
         version: link:../clocks
+      '@coterie/options':
+        specifier: workspace:^
+        version: link:../../foundation/options
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*
@@ -1616,12 +1545,15 @@ importers:
       '@coterie/hashing':
         specifier: workspace:^
         version: link:../hashing
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../../foundation/host
       '@coterie/node-kit':
         specifier: workspace:^
         version: link:../../foundation/node-kit
+      '@coterie/options':
+        specifier: workspace:^
+        version: link:../../foundation/options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../../foundation/ports
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../../foundation/state-machine
@@ -1635,6 +1567,9 @@ importers:
       '@coterie/gossip':
         specifier: workspace:^
         version: link:../gossip
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
@@ -1656,12 +1591,15 @@ importers:
       '@coterie/hashing':
         specifier: workspace:^
         version: link:../hashing
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../../foundation/host
       '@coterie/node-kit':
         specifier: workspace:^
         version: link:../../foundation/node-kit
+      '@coterie/options':
+        specifier: workspace:^
+        version: link:../../foundation/options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../../foundation/ports
       '@coterie/storage':
         specifier: workspace:^
         version: link:../../foundation/storage
@@ -1672,6 +1610,9 @@ importers:
       '@coterie/bench':
         specifier: workspace:*
         version: link:../../../tools/bench
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
@@ -1709,18 +1650,21 @@ importers:
       '@bufbuild/protobuf':
         specifier: 'catalog:'
         version: 2.17.0
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../../foundation/host
       '@coterie/log-engine':
         specifier: workspace:*
         version: link:../../foundation/log-engine
       '@coterie/node-kit':
         specifier: workspace:^
         version: link:../../foundation/node-kit
-      '@coterie/raft':
+      '@coterie/options':
+        specifier: workspace:^
+        version: link:../../foundation/options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../../foundation/ports
+      '@coterie/replication':
         specifier: workspace:*
-        version: link:../raft
+        version: link:../../foundation/replication
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../../foundation/state-machine
@@ -1737,6 +1681,15 @@ importers:
       '@coterie/checker':
         specifier: workspace:^
         version: link:../../testing/checker
+      '@coterie/consensus-suites':
+        specifier: workspace:*
+        version: link:../../testing/consensus-suites
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
+      '@coterie/raft':
+        specifier: workspace:^
+        version: link:../raft
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
@@ -1752,21 +1705,24 @@ importers:
       '@bufbuild/protobuf':
         specifier: 'catalog:'
         version: 2.17.0
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../../foundation/host
       '@coterie/log-engine':
         specifier: workspace:*
         version: link:../../foundation/log-engine
       '@coterie/node-kit':
         specifier: workspace:^
         version: link:../../foundation/node-kit
+      '@coterie/options':
+        specifier: workspace:^
+        version: link:../../foundation/options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../../foundation/ports
+      '@coterie/replication':
+        specifier: workspace:*
+        version: link:../../foundation/replication
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../../foundation/state-machine
-      '@coterie/storage':
-        specifier: workspace:^
-        version: link:../../foundation/storage
       '@coterie/transport':
         specifier: workspace:^
         version: link:../../foundation/transport
@@ -1777,9 +1733,18 @@ importers:
       '@coterie/checker':
         specifier: workspace:^
         version: link:../../testing/checker
+      '@coterie/consensus-suites':
+        specifier: workspace:*
+        version: link:../../testing/consensus-suites
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
+      '@coterie/storage':
+        specifier: workspace:^
+        version: link:../../foundation/storage
       '@coterie/test-support':
         specifier: workspace:*
         version: link:../../../tools/test-support
@@ -1787,29 +1752,57 @@ importers:
         specifier: 'catalog:'
         version: 5.0.1
 
-  packages/protocols/zab:
+  packages/protocols/stack:
     dependencies:
-      '@bufbuild/protobuf':
-        specifier: 'catalog:'
-        version: 2.17.0
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../../foundation/host
       '@coterie/log-engine':
         specifier: workspace:*
         version: link:../../foundation/log-engine
       '@coterie/node-kit':
         specifier: workspace:^
         version: link:../../foundation/node-kit
-      '@coterie/raft':
-        specifier: workspace:*
-        version: link:../raft
-      '@coterie/state-machine':
+      '@coterie/options':
         specifier: workspace:^
-        version: link:../../foundation/state-machine
+        version: link:../../foundation/options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../../foundation/ports
       '@coterie/storage':
         specifier: workspace:^
         version: link:../../foundation/storage
+    devDependencies:
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
+      '@coterie/simulation':
+        specifier: workspace:^
+        version: link:../../testing/simulation
+      '@coterie/transport':
+        specifier: workspace:^
+        version: link:../../foundation/transport
+
+  packages/protocols/zab:
+    dependencies:
+      '@bufbuild/protobuf':
+        specifier: 'catalog:'
+        version: 2.17.0
+      '@coterie/log-engine':
+        specifier: workspace:*
+        version: link:../../foundation/log-engine
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../../foundation/node-kit
+      '@coterie/options':
+        specifier: workspace:^
+        version: link:../../foundation/options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../../foundation/ports
+      '@coterie/replication':
+        specifier: workspace:*
+        version: link:../../foundation/replication
+      '@coterie/state-machine':
+        specifier: workspace:^
+        version: link:../../foundation/state-machine
       '@coterie/transport':
         specifier: workspace:^
         version: link:../../foundation/transport
@@ -1820,6 +1813,15 @@ importers:
       '@coterie/checker':
         specifier: workspace:^
         version: link:../../testing/checker
+      '@coterie/consensus-suites':
+        specifier: workspace:*
+        version: link:../../testing/consensus-suites
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
+      '@coterie/raft':
+        specifier: workspace:^
+        version: link:../raft
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
@@ -1844,15 +1846,18 @@ importers:
       '@coterie/node-kit':
         specifier: workspace:^
         version: link:../../foundation/node-kit
+      '@coterie/options':
+        specifier: workspace:*
+        version: link:../../foundation/options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../../foundation/ports
       '@coterie/raft':
         specifier: workspace:^
         version: link:../../protocols/raft
-      '@coterie/server-shell':
+      '@coterie/service-kit':
         specifier: workspace:*
-        version: link:../../foundation/server-shell
-      '@coterie/service-blocks':
-        specifier: workspace:*
-        version: link:../../foundation/service-blocks
+        version: link:../../services/service-kit
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../../foundation/state-machine
@@ -1894,20 +1899,23 @@ importers:
         specifier: workspace:^
         version: link:../../services/console
       '@coterie/host':
-        specifier: workspace:*
+        specifier: workspace:^
         version: link:../../foundation/host
       '@coterie/node-kit':
         specifier: workspace:^
         version: link:../../foundation/node-kit
+      '@coterie/options':
+        specifier: workspace:*
+        version: link:../../foundation/options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../../foundation/ports
       '@coterie/raft':
         specifier: workspace:^
         version: link:../../protocols/raft
-      '@coterie/server-shell':
+      '@coterie/service-kit':
         specifier: workspace:*
-        version: link:../../foundation/server-shell
-      '@coterie/service-blocks':
-        specifier: workspace:*
-        version: link:../../foundation/service-blocks
+        version: link:../../services/service-kit
       '@coterie/store':
         specifier: workspace:*
         version: link:../../services/store
@@ -1966,12 +1974,9 @@ importers:
       '@coterie/options':
         specifier: workspace:*
         version: link:../../foundation/options
-      '@coterie/server-shell':
+      '@coterie/service-kit':
         specifier: workspace:*
-        version: link:../../foundation/server-shell
-      '@coterie/transport':
-        specifier: workspace:^
-        version: link:../../foundation/transport
+        version: link:../../services/service-kit
       cli-table3:
         specifier: 'catalog:'
         version: 0.6.5
@@ -1992,23 +1997,26 @@ importers:
         specifier: workspace:^
         version: link:../../services/console
       '@coterie/host':
-        specifier: workspace:*
+        specifier: workspace:^
         version: link:../../foundation/host
       '@coterie/log-engine':
         specifier: workspace:*
         version: link:../../foundation/log-engine
       '@coterie/node-kit':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/node-kit
+      '@coterie/options':
+        specifier: workspace:*
+        version: link:../../foundation/options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../../foundation/ports
       '@coterie/raft':
         specifier: workspace:^
         version: link:../../protocols/raft
-      '@coterie/server-shell':
+      '@coterie/service-kit':
         specifier: workspace:*
-        version: link:../../foundation/server-shell
-      '@coterie/service-blocks':
-        specifier: workspace:*
-        version: link:../../foundation/service-blocks
+        version: link:../../services/service-kit
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../../foundation/state-machine
@@ -2053,18 +2061,12 @@ importers:
 
   packages/services/cluster:
     dependencies:
-      '@coterie/client-protocol':
-        specifier: workspace:*
-        version: link:../../foundation/client-protocol
       '@coterie/coordination':
         specifier: workspace:*
         version: link:../coordination
       '@coterie/crdt-sync':
         specifier: workspace:^
         version: link:../../documents/crdt-sync
-      '@coterie/disk-state':
-        specifier: workspace:*
-        version: link:../../foundation/disk-state
       '@coterie/gossip':
         specifier: workspace:*
         version: link:../../protocols/gossip
@@ -2075,23 +2077,29 @@ importers:
         specifier: workspace:*
         version: link:../../foundation/log-engine
       '@coterie/node-kit':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/node-kit
       '@coterie/objects':
         specifier: workspace:*
         version: link:../objects
+      '@coterie/options':
+        specifier: workspace:*
+        version: link:../../foundation/options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../../foundation/ports
       '@coterie/queue':
         specifier: workspace:*
         version: link:../queue
       '@coterie/raft':
         specifier: workspace:*
         version: link:../../protocols/raft
-      '@coterie/server-shell':
+      '@coterie/replication':
         specifier: workspace:*
-        version: link:../../foundation/server-shell
-      '@coterie/service-blocks':
+        version: link:../../foundation/replication
+      '@coterie/service-kit':
         specifier: workspace:*
-        version: link:../../foundation/service-blocks
+        version: link:../service-kit
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../../foundation/state-machine
@@ -2117,6 +2125,9 @@ importers:
       '@coterie/bench':
         specifier: workspace:*
         version: link:../../../tools/bench
+      '@coterie/consensus-suites':
+        specifier: workspace:*
+        version: link:../../testing/consensus-suites
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
@@ -2138,18 +2149,18 @@ importers:
 
   packages/services/console:
     dependencies:
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../../foundation/host
       '@coterie/node-kit':
         specifier: workspace:^
         version: link:../../foundation/node-kit
-      '@coterie/server-shell':
+      '@coterie/options':
+        specifier: workspace:^
+        version: link:../../foundation/options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../../foundation/ports
+      '@coterie/service-kit':
         specifier: workspace:*
-        version: link:../../foundation/server-shell
-      '@coterie/service-blocks':
-        specifier: workspace:*
-        version: link:../../foundation/service-blocks
+        version: link:../service-kit
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../../foundation/state-machine
@@ -2166,6 +2177,9 @@ importers:
       '@coterie/crdt':
         specifier: workspace:^
         version: link:../../protocols/crdt
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
       '@coterie/queue':
         specifier: workspace:^
         version: link:../queue
@@ -2187,21 +2201,21 @@ importers:
 
   packages/services/coordination:
     dependencies:
-      '@coterie/client-protocol':
-        specifier: workspace:*
-        version: link:../../foundation/client-protocol
-      '@coterie/host':
-        specifier: workspace:*
-        version: link:../../foundation/host
       '@coterie/log-engine':
         specifier: workspace:^
         version: link:../../foundation/log-engine
       '@coterie/node-kit':
-        specifier: workspace:^
-        version: link:../../foundation/node-kit
-      '@coterie/service-blocks':
         specifier: workspace:*
-        version: link:../../foundation/service-blocks
+        version: link:../../foundation/node-kit
+      '@coterie/options':
+        specifier: workspace:^
+        version: link:../../foundation/options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../../foundation/ports
+      '@coterie/service-kit':
+        specifier: workspace:*
+        version: link:../service-kit
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../../foundation/state-machine
@@ -2209,12 +2223,12 @@ importers:
       '@coterie/bench':
         specifier: workspace:*
         version: link:../../../tools/bench
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
       '@coterie/raft':
         specifier: workspace:^
         version: link:../../protocols/raft
-      '@coterie/server-shell':
-        specifier: workspace:^
-        version: link:../../foundation/server-shell
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
@@ -2230,12 +2244,18 @@ importers:
 
   packages/services/ledger:
     dependencies:
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../../foundation/host
-      '@coterie/node-kit':
+      '@coterie/log-engine':
         specifier: workspace:*
+        version: link:../../foundation/log-engine
+      '@coterie/node-kit':
+        specifier: workspace:^
         version: link:../../foundation/node-kit
+      '@coterie/options':
+        specifier: workspace:*
+        version: link:../../foundation/options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../../foundation/ports
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../../foundation/state-machine
@@ -2249,9 +2269,9 @@ importers:
       '@coterie/bft':
         specifier: workspace:^
         version: link:../../teaching/bft
-      '@coterie/log-engine':
+      '@coterie/host':
         specifier: workspace:^
-        version: link:../../foundation/log-engine
+        version: link:../../foundation/host
       '@coterie/raft':
         specifier: workspace:^
         version: link:../../protocols/raft
@@ -2267,24 +2287,24 @@ importers:
 
   packages/services/objects:
     dependencies:
-      '@coterie/client-protocol':
-        specifier: workspace:*
-        version: link:../../foundation/client-protocol
       '@coterie/hashing':
         specifier: workspace:^
         version: link:../../protocols/hashing
-      '@coterie/host':
-        specifier: workspace:*
-        version: link:../../foundation/host
       '@coterie/log-engine':
         specifier: workspace:^
         version: link:../../foundation/log-engine
       '@coterie/node-kit':
-        specifier: workspace:^
-        version: link:../../foundation/node-kit
-      '@coterie/service-blocks':
         specifier: workspace:*
-        version: link:../../foundation/service-blocks
+        version: link:../../foundation/node-kit
+      '@coterie/options':
+        specifier: workspace:^
+        version: link:../../foundation/options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../../foundation/ports
+      '@coterie/service-kit':
+        specifier: workspace:*
+        version: link:../service-kit
       '@coterie/store':
         specifier: workspace:*
         version: link:../store
@@ -2298,6 +2318,9 @@ importers:
       '@coterie/checker':
         specifier: workspace:^
         version: link:../../testing/checker
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
       '@coterie/queue':
         specifier: workspace:^
         version: link:../queue
@@ -2334,18 +2357,21 @@ importers:
 
   packages/services/outbox:
     dependencies:
-      '@coterie/host':
-        specifier: workspace:*
-        version: link:../../foundation/host
       '@coterie/node-kit':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/node-kit
+      '@coterie/options':
+        specifier: workspace:^
+        version: link:../../foundation/options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../../foundation/ports
       '@coterie/queue':
         specifier: workspace:^
         version: link:../queue
-      '@coterie/service-blocks':
+      '@coterie/service-kit':
         specifier: workspace:*
-        version: link:../../foundation/service-blocks
+        version: link:../service-kit
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../../foundation/state-machine
@@ -2353,6 +2379,9 @@ importers:
       '@coterie/cluster':
         specifier: workspace:^
         version: link:../cluster
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
       '@coterie/log-engine':
         specifier: workspace:^
         version: link:../../foundation/log-engine
@@ -2398,30 +2427,24 @@ importers:
 
   packages/services/queue:
     dependencies:
-      '@coterie/client-protocol':
-        specifier: workspace:*
-        version: link:../../foundation/client-protocol
-      '@coterie/disk-state':
-        specifier: workspace:*
-        version: link:../../foundation/disk-state
-      '@coterie/host':
-        specifier: workspace:*
-        version: link:../../foundation/host
       '@coterie/log-engine':
         specifier: workspace:^
         version: link:../../foundation/log-engine
       '@coterie/node-kit':
-        specifier: workspace:^
-        version: link:../../foundation/node-kit
-      '@coterie/service-blocks':
         specifier: workspace:*
-        version: link:../../foundation/service-blocks
+        version: link:../../foundation/node-kit
+      '@coterie/options':
+        specifier: workspace:^
+        version: link:../../foundation/options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../../foundation/ports
+      '@coterie/service-kit':
+        specifier: workspace:*
+        version: link:../service-kit
       '@coterie/state-machine':
         specifier: workspace:*
         version: link:../../foundation/state-machine
-      '@coterie/transport':
-        specifier: workspace:^
-        version: link:../../foundation/transport
       sorted-btree:
         specifier: 'catalog:'
         version: 2.1.0
@@ -2429,6 +2452,9 @@ importers:
       '@coterie/bench':
         specifier: workspace:*
         version: link:../../../tools/bench
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
       '@coterie/raft':
         specifier: workspace:^
         version: link:../../protocols/raft
@@ -2442,29 +2468,60 @@ importers:
         specifier: 'catalog:'
         version: 5.0.1
 
+  packages/services/service-kit:
+    dependencies:
+      '@coterie/host':
+        specifier: workspace:*
+        version: link:../../foundation/host
+      '@coterie/log-engine':
+        specifier: workspace:*
+        version: link:../../foundation/log-engine
+      '@coterie/node-kit':
+        specifier: workspace:*
+        version: link:../../foundation/node-kit
+      '@coterie/options':
+        specifier: workspace:*
+        version: link:../../foundation/options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../../foundation/ports
+      '@coterie/state-machine':
+        specifier: workspace:*
+        version: link:../../foundation/state-machine
+      '@coterie/storage':
+        specifier: workspace:*
+        version: link:../../foundation/storage
+      '@coterie/transport':
+        specifier: workspace:*
+        version: link:../../foundation/transport
+    devDependencies:
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
+      '@opentelemetry/api':
+        specifier: 'catalog:'
+        version: 1.10.0
+
   packages/services/store:
     dependencies:
-      '@coterie/client-protocol':
-        specifier: workspace:*
-        version: link:../../foundation/client-protocol
-      '@coterie/disk-state':
-        specifier: workspace:*
-        version: link:../../foundation/disk-state
       '@coterie/hashing':
         specifier: workspace:^
         version: link:../../protocols/hashing
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../../foundation/host
       '@coterie/log-engine':
         specifier: workspace:^
         version: link:../../foundation/log-engine
       '@coterie/node-kit':
         specifier: workspace:^
         version: link:../../foundation/node-kit
-      '@coterie/service-blocks':
+      '@coterie/options':
+        specifier: workspace:^
+        version: link:../../foundation/options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../../foundation/ports
+      '@coterie/service-kit':
         specifier: workspace:*
-        version: link:../../foundation/service-blocks
+        version: link:../service-kit
       '@coterie/state-machine':
         specifier: workspace:*
         version: link:../../foundation/state-machine
@@ -2478,6 +2535,9 @@ importers:
       '@coterie/checker':
         specifier: workspace:^
         version: link:../../testing/checker
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
       '@coterie/raft':
         specifier: workspace:^
         version: link:../../protocols/raft
@@ -2499,27 +2559,24 @@ importers:
 
   packages/services/tasks:
     dependencies:
-      '@coterie/client-protocol':
-        specifier: workspace:*
-        version: link:../../foundation/client-protocol
-      '@coterie/host':
-        specifier: workspace:*
-        version: link:../../foundation/host
       '@coterie/node-kit':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/node-kit
+      '@coterie/options':
+        specifier: workspace:^
+        version: link:../../foundation/options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../../foundation/ports
       '@coterie/queue':
         specifier: workspace:*
         version: link:../queue
-      '@coterie/service-blocks':
+      '@coterie/service-kit':
         specifier: workspace:*
-        version: link:../../foundation/service-blocks
+        version: link:../service-kit
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../../foundation/state-machine
-      '@coterie/transport':
-        specifier: workspace:^
-        version: link:../../foundation/transport
       croner:
         specifier: 'catalog:'
         version: 11.2.3
@@ -2530,6 +2587,9 @@ importers:
       '@coterie/bench':
         specifier: workspace:*
         version: link:../../../tools/bench
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
       '@coterie/log-engine':
         specifier: workspace:^
         version: link:../../foundation/log-engine
@@ -2542,6 +2602,9 @@ importers:
       '@coterie/test-support':
         specifier: workspace:*
         version: link:../../../tools/test-support
+      '@coterie/transport':
+        specifier: workspace:^
+        version: link:../../foundation/transport
       fast-check:
         specifier: 'catalog:'
         version: 5.0.1
@@ -2557,15 +2620,18 @@ importers:
       '@bufbuild/protobuf':
         specifier: 'catalog:'
         version: 2.17.0
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../../foundation/host
       '@coterie/log-engine':
         specifier: workspace:*
         version: link:../../foundation/log-engine
       '@coterie/node-kit':
         specifier: workspace:^
         version: link:../../foundation/node-kit
+      '@coterie/options':
+        specifier: workspace:^
+        version: link:../../foundation/options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../../foundation/ports
       '@coterie/state-machine':
         specifier: workspace:*
         version: link:../../foundation/state-machine
@@ -2573,6 +2639,12 @@ importers:
       '@coterie/bench':
         specifier: workspace:*
         version: link:../../../tools/bench
+      '@coterie/consensus-suites':
+        specifier: workspace:*
+        version: link:../../testing/consensus-suites
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
       '@coterie/raft':
         specifier: workspace:^
         version: link:../../protocols/raft
@@ -2591,12 +2663,15 @@ importers:
       '@bufbuild/protobuf':
         specifier: 'catalog:'
         version: 2.17.0
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../../foundation/host
       '@coterie/node-kit':
         specifier: workspace:^
         version: link:../../foundation/node-kit
+      '@coterie/options':
+        specifier: workspace:^
+        version: link:../../foundation/options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../../foundation/ports
       '@coterie/storage':
         specifier: workspace:^
         version: link:../../foundation/storage
@@ -2607,6 +2682,9 @@ importers:
       '@coterie/bench':
         specifier: workspace:*
         version: link:../../../tools/bench
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
       '@coterie/log-engine':
         specifier: workspace:^
         version: link:../../foundation/log-engine
@@ -2625,16 +2703,22 @@ importers:
       '@bufbuild/protobuf':
         specifier: 'catalog:'
         version: 2.17.0
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../../foundation/host
       '@coterie/node-kit':
         specifier: workspace:^
         version: link:../../foundation/node-kit
+      '@coterie/options':
+        specifier: workspace:^
+        version: link:../../foundation/options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../../foundation/ports
     devDependencies:
       '@coterie/clocks':
         specifier: workspace:^
         version: link:../../protocols/clocks
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
@@ -2647,16 +2731,22 @@ importers:
       '@bufbuild/protobuf':
         specifier: 'catalog:'
         version: 2.17.0
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../../foundation/host
       '@coterie/node-kit':
         specifier: workspace:^
         version: link:../../foundation/node-kit
+      '@coterie/options':
+        specifier: workspace:^
+        version: link:../../foundation/options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../../foundation/ports
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*
         version: link:../../../tools/bench
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
       '@coterie/log-engine':
         specifier: workspace:^
         version: link:../../foundation/log-engine
@@ -2675,16 +2765,22 @@ importers:
       '@coterie/clocks':
         specifier: workspace:^
         version: link:../../protocols/clocks
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../../foundation/host
       '@coterie/node-kit':
         specifier: workspace:^
         version: link:../../foundation/node-kit
+      '@coterie/options':
+        specifier: workspace:^
+        version: link:../../foundation/options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../../foundation/ports
       '@coterie/storage':
         specifier: workspace:^
         version: link:../../foundation/storage
     devDependencies:
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
@@ -2693,6 +2789,10 @@ importers:
         version: link:../../../tools/test-support
 
   packages/testing/checker:
+    dependencies:
+      '@coterie/options':
+        specifier: workspace:^
+        version: link:../../foundation/options
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*
@@ -2704,17 +2804,54 @@ importers:
         specifier: 'catalog:'
         version: 5.0.1
 
+  packages/testing/consensus-suites:
+    dependencies:
+      '@coterie/log-engine':
+        specifier: workspace:*
+        version: link:../../foundation/log-engine
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../../foundation/node-kit
+      '@coterie/options':
+        specifier: workspace:^
+        version: link:../../foundation/options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../../foundation/ports
+      '@coterie/replication':
+        specifier: workspace:*
+        version: link:../../foundation/replication
+      '@coterie/simulation':
+        specifier: workspace:^
+        version: link:../simulation
+      '@coterie/state-machine':
+        specifier: workspace:^
+        version: link:../../foundation/state-machine
+      '@coterie/storage':
+        specifier: workspace:^
+        version: link:../../foundation/storage
+    devDependencies:
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../../tools/test-support
+
   packages/testing/simulation:
     dependencies:
       '@coterie/checker':
         specifier: workspace:^
         version: link:../checker
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../../foundation/host
       '@coterie/node-kit':
         specifier: workspace:*
         version: link:../../foundation/node-kit
+      '@coterie/options':
+        specifier: workspace:^
+        version: link:../../foundation/options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../../foundation/ports
       '@coterie/storage':
         specifier: workspace:^
         version: link:../../foundation/storage
@@ -2722,6 +2859,9 @@ importers:
         specifier: workspace:*
         version: link:../../foundation/transport
     devDependencies:
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
       '@coterie/test-support':
         specifier: workspace:*
         version: link:../../../tools/test-support
@@ -2821,7 +2961,7 @@ importers:
         specifier: 'catalog:'
         version: 2.9.1
 
-  tools/doc-examples:
+  tools/e2e/doc-examples:
     dependencies:
       '@bufbuild/protobuf':
         specifier: 'catalog:'
@@ -2837,148 +2977,139 @@ importers:
         version: 6.45.0
       '@coterie/bft':
         specifier: workspace:*
-        version: link:../../packages/teaching/bft
+        version: link:../../../packages/teaching/bft
       '@coterie/blockchain':
         specifier: workspace:*
-        version: link:../../packages/teaching/blockchain
+        version: link:../../../packages/teaching/blockchain
       '@coterie/broker':
         specifier: workspace:*
-        version: link:../../packages/servers/broker
+        version: link:../../../packages/servers/broker
       '@coterie/browser':
         specifier: workspace:*
-        version: link:../browser
+        version: link:../../browser
       '@coterie/checker':
         specifier: workspace:*
-        version: link:../../packages/testing/checker
+        version: link:../../../packages/testing/checker
       '@coterie/client':
         specifier: workspace:*
-        version: link:../../packages/services/client
-      '@coterie/client-protocol':
-        specifier: workspace:*
-        version: link:../../packages/foundation/client-protocol
+        version: link:../../../packages/services/client
       '@coterie/clocks':
         specifier: workspace:*
-        version: link:../../packages/protocols/clocks
+        version: link:../../../packages/protocols/clocks
       '@coterie/cluster':
         specifier: workspace:*
-        version: link:../../packages/services/cluster
+        version: link:../../../packages/services/cluster
       '@coterie/commit':
         specifier: workspace:*
-        version: link:../../packages/protocols/commit
+        version: link:../../../packages/protocols/commit
       '@coterie/console':
         specifier: workspace:*
-        version: link:../../packages/services/console
+        version: link:../../../packages/services/console
       '@coterie/coordination':
         specifier: workspace:*
-        version: link:../../packages/services/coordination
+        version: link:../../../packages/services/coordination
       '@coterie/crdt':
         specifier: workspace:*
-        version: link:../../packages/protocols/crdt
+        version: link:../../../packages/protocols/crdt
       '@coterie/crdt-codemirror':
         specifier: workspace:*
-        version: link:../../packages/documents/crdt-codemirror
+        version: link:../../../packages/documents/crdt-codemirror
       '@coterie/crdt-prosemirror':
         specifier: workspace:*
-        version: link:../../packages/documents/crdt-prosemirror
+        version: link:../../../packages/documents/crdt-prosemirror
       '@coterie/crdt-react':
         specifier: workspace:*
-        version: link:../../packages/documents/crdt-react
+        version: link:../../../packages/documents/crdt-react
       '@coterie/crdt-sync':
         specifier: workspace:*
-        version: link:../../packages/documents/crdt-sync
+        version: link:../../../packages/documents/crdt-sync
       '@coterie/crdt-tiptap':
         specifier: workspace:*
-        version: link:../../packages/documents/crdt-tiptap
+        version: link:../../../packages/documents/crdt-tiptap
       '@coterie/dht':
         specifier: workspace:*
-        version: link:../../packages/protocols/dht
-      '@coterie/disk-state':
-        specifier: workspace:*
-        version: link:../../packages/foundation/disk-state
+        version: link:../../../packages/protocols/dht
       '@coterie/election':
         specifier: workspace:*
-        version: link:../../packages/teaching/election
+        version: link:../../../packages/teaching/election
       '@coterie/etcd':
         specifier: workspace:*
-        version: link:../../packages/servers/etcd
+        version: link:../../../packages/servers/etcd
       '@coterie/gossip':
         specifier: workspace:*
-        version: link:../../packages/protocols/gossip
+        version: link:../../../packages/protocols/gossip
       '@coterie/hashing':
         specifier: workspace:*
-        version: link:../../packages/protocols/hashing
+        version: link:../../../packages/protocols/hashing
       '@coterie/host':
         specifier: workspace:*
-        version: link:../../packages/foundation/host
+        version: link:../../../packages/foundation/host
       '@coterie/ledger':
         specifier: workspace:*
-        version: link:../../packages/services/ledger
+        version: link:../../../packages/services/ledger
       '@coterie/log-engine':
         specifier: workspace:*
-        version: link:../../packages/foundation/log-engine
+        version: link:../../../packages/foundation/log-engine
       '@coterie/mpi':
         specifier: workspace:*
-        version: link:../../packages/teaching/mpi
+        version: link:../../../packages/teaching/mpi
       '@coterie/mutex':
         specifier: workspace:*
-        version: link:../../packages/teaching/mutex
+        version: link:../../../packages/teaching/mutex
       '@coterie/node-kit':
         specifier: workspace:*
-        version: link:../../packages/foundation/node-kit
+        version: link:../../../packages/foundation/node-kit
       '@coterie/objects':
         specifier: workspace:*
-        version: link:../../packages/services/objects
+        version: link:../../../packages/services/objects
       '@coterie/options':
         specifier: workspace:*
-        version: link:../../packages/foundation/options
+        version: link:../../../packages/foundation/options
       '@coterie/outbox':
         specifier: workspace:*
-        version: link:../../packages/services/outbox
+        version: link:../../../packages/services/outbox
       '@coterie/paxos':
         specifier: workspace:*
-        version: link:../../packages/protocols/paxos
+        version: link:../../../packages/protocols/paxos
       '@coterie/ports':
         specifier: workspace:*
-        version: link:../../packages/foundation/ports
+        version: link:../../../packages/foundation/ports
       '@coterie/queue':
         specifier: workspace:*
-        version: link:../../packages/services/queue
+        version: link:../../../packages/services/queue
       '@coterie/raft':
         specifier: workspace:*
-        version: link:../../packages/protocols/raft
-      '@coterie/server-shell':
+        version: link:../../../packages/protocols/raft
+      '@coterie/service-kit':
         specifier: workspace:*
-        version: link:../../packages/foundation/server-shell
-      '@coterie/service-blocks':
-        specifier: workspace:*
-        version: link:../../packages/foundation/service-blocks
+        version: link:../../../packages/services/service-kit
       '@coterie/simulation':
         specifier: workspace:*
-        version: link:../../packages/testing/simulation
+        version: link:../../../packages/testing/simulation
       '@coterie/stack':
         specifier: workspace:*
-        version: link:../../packages/foundation/stack
+        version: link:../../../packages/protocols/stack
       '@coterie/state-machine':
         specifier: workspace:*
-        version: link:../../packages/foundation/state-machine
+        version: link:../../../packages/foundation/state-machine
       '@coterie/storage':
         specifier: workspace:*
-        version: link:../../packages/foundation/storage
+        version: link:../../../packages/foundation/storage
       '@coterie/store':
         specifier: workspace:*
-        version: link:../../packages/services/store
+        version: link:../../../packages/services/store
       '@coterie/tasks':
         specifier: workspace:*
-        version: link:../../packages/services/tasks
+        version: link:../../../packages/services/tasks
       '@coterie/transport':
         specifier: workspace:*
-        version: link:../../packages/foundation/transport
+        version: link:../../../packages/foundation/transport
       '@coterie/zab':
         specifier: workspace:*
-        version: link:../../packages/protocols/zab
+        version: link:../../../packages/protocols/zab
       '@coterie/zookeeper':
         specifier: workspace:*
-        version: link:../../packages/servers/zookeeper
+        version: link:../../../packages/servers/zookeeper
       '@msgpack/msgpack':
         specifier: ^3.1.5
         version: 3.1.5
@@ -3025,8 +3156,8 @@ importers:
         specifier: ^3.0.0
         version: 3.0.0
       coterie:
-        specifier: workspace:../../packages/coterie
-        version: link:../../packages/coterie
+        specifier: workspace:../../../packages/coterie
+        version: link:../../../packages/coterie
       esbuild:
         specifier: 'catalog:'
         version: 0.28.2
@@ -3090,7 +3221,7 @@ importers:
     devDependencies:
       '@coterie/test-support':
         specifier: workspace:*
-        version: link:../test-support
+        version: link:../../test-support
       drizzle-orm:
         specifier: 0.45.4
         version: 0.45.4(@opentelemetry/api@1.10.0)(@types/better-sqlite3@9.6.0)(@types/pg@8.23.1)(better-sqlite3@13.3.0)(knex@3.3.0(better-sqlite3@13.3.0)(mysql2@3.27.0(@types/node@26.6.13))(pg@8.23.1))(kysely@0.29.10)(mysql2@3.27.0(@types/node@26.6.13))(pg@8.23.1)
@@ -3101,98 +3232,101 @@ importers:
         specifier: 0.29.10
         version: 0.29.10
 
-  tools/frameworks:
+  tools/e2e/frameworks:
     devDependencies:
       '@coterie/test-support':
         specifier: workspace:*
-        version: link:../test-support
+        version: link:../../test-support
 
-  tools/nodes:
+  tools/e2e/nodes:
     devDependencies:
       '@coterie/broker':
         specifier: workspace:*
-        version: link:../../packages/servers/broker
+        version: link:../../../packages/servers/broker
       '@coterie/cluster':
         specifier: workspace:*
-        version: link:../../packages/services/cluster
+        version: link:../../../packages/services/cluster
       '@coterie/etcd':
         specifier: workspace:*
-        version: link:../../packages/servers/etcd
+        version: link:../../../packages/servers/etcd
       '@coterie/host':
         specifier: workspace:*
-        version: link:../../packages/foundation/host
+        version: link:../../../packages/foundation/host
       '@coterie/test-support':
         specifier: workspace:*
-        version: link:../test-support
+        version: link:../../test-support
       '@coterie/zookeeper':
         specifier: workspace:*
-        version: link:../../packages/servers/zookeeper
+        version: link:../../../packages/servers/zookeeper
       yaml:
         specifier: 'catalog:'
         version: 2.9.1
 
-  tools/platforms:
+  tools/e2e/platforms:
     devDependencies:
       '@coterie/browser':
         specifier: workspace:*
-        version: link:../browser
+        version: link:../../browser
       '@coterie/checker':
         specifier: workspace:^
-        version: link:../../packages/testing/checker
+        version: link:../../../packages/testing/checker
       '@coterie/clocks':
         specifier: workspace:^
-        version: link:../../packages/protocols/clocks
+        version: link:../../../packages/protocols/clocks
       '@coterie/commit':
         specifier: workspace:^
-        version: link:../../packages/protocols/commit
+        version: link:../../../packages/protocols/commit
       '@coterie/crdt':
         specifier: workspace:^
-        version: link:../../packages/protocols/crdt
+        version: link:../../../packages/protocols/crdt
       '@coterie/dht':
         specifier: workspace:^
-        version: link:../../packages/protocols/dht
+        version: link:../../../packages/protocols/dht
       '@coterie/election':
         specifier: workspace:^
-        version: link:../../packages/teaching/election
+        version: link:../../../packages/teaching/election
       '@coterie/gossip':
         specifier: workspace:^
-        version: link:../../packages/protocols/gossip
+        version: link:../../../packages/protocols/gossip
       '@coterie/hashing':
         specifier: workspace:^
-        version: link:../../packages/protocols/hashing
+        version: link:../../../packages/protocols/hashing
       '@coterie/host':
         specifier: workspace:^
-        version: link:../../packages/foundation/host
+        version: link:../../../packages/foundation/host
       '@coterie/mutex':
         specifier: workspace:^
-        version: link:../../packages/teaching/mutex
+        version: link:../../../packages/teaching/mutex
       '@coterie/node-kit':
         specifier: workspace:*
-        version: link:../../packages/foundation/node-kit
+        version: link:../../../packages/foundation/node-kit
       '@coterie/paxos':
         specifier: workspace:^
-        version: link:../../packages/protocols/paxos
+        version: link:../../../packages/protocols/paxos
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../../../packages/foundation/ports
       '@coterie/raft':
         specifier: workspace:^
-        version: link:../../packages/protocols/raft
+        version: link:../../../packages/protocols/raft
       '@coterie/simulation':
         specifier: workspace:^
-        version: link:../../packages/testing/simulation
+        version: link:../../../packages/testing/simulation
       '@coterie/state-machine':
         specifier: workspace:^
-        version: link:../../packages/foundation/state-machine
+        version: link:../../../packages/foundation/state-machine
       '@coterie/storage':
         specifier: workspace:^
-        version: link:../../packages/foundation/storage
+        version: link:../../../packages/foundation/storage
       '@coterie/test-support':
         specifier: workspace:*
-        version: link:../test-support
+        version: link:../../test-support
       '@coterie/transport':
         specifier: workspace:^
-        version: link:../../packages/foundation/transport
+        version: link:../../../packages/foundation/transport
       '@coterie/zab':
         specifier: workspace:^
-        version: link:../../packages/protocols/zab
+        version: link:../../../packages/protocols/zab
       amqplib:
         specifier: ^2.4.6
         version: 2.4.6
@@ -3211,6 +3345,123 @@ importers:
       playwright-core:
         specifier: 'catalog:'
         version: 1.66.1
+
+  tools/e2e/products:
+    dependencies:
+      '@coterie/bench':
+        specifier: workspace:*
+        version: link:../../bench
+      '@coterie/broker':
+        specifier: workspace:*
+        version: link:../../../packages/servers/broker
+      '@coterie/deploy':
+        specifier: workspace:*
+        version: link:../../deploy
+      '@coterie/etcd':
+        specifier: workspace:*
+        version: link:../../../packages/servers/etcd
+      '@coterie/zookeeper':
+        specifier: workspace:*
+        version: link:../../../packages/servers/zookeeper
+      amqplib:
+        specifier: ^2.4.6
+        version: 2.4.6
+    devDependencies:
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../test-support
+
+  tools/e2e/typing:
+    dependencies:
+      '@coterie/browser':
+        specifier: workspace:*
+        version: link:../../browser
+      '@coterie/crdt':
+        specifier: workspace:*
+        version: link:../../../packages/protocols/crdt
+      '@coterie/crdt-prosemirror':
+        specifier: workspace:*
+        version: link:../../../packages/documents/crdt-prosemirror
+      '@coterie/crdt-sync':
+        specifier: workspace:*
+        version: link:../../../packages/documents/crdt-sync
+      '@coterie/host':
+        specifier: workspace:*
+        version: link:../../../packages/foundation/host
+      '@coterie/node-kit':
+        specifier: workspace:*
+        version: link:../../../packages/foundation/node-kit
+      playwright-core:
+        specifier: 'catalog:'
+        version: 1.66.1
+      prosemirror-commands:
+        specifier: 'catalog:'
+        version: 1.7.3
+      prosemirror-keymap:
+        specifier: 'catalog:'
+        version: 1.2.3
+      prosemirror-model:
+        specifier: 'catalog:'
+        version: 1.26.0
+      prosemirror-schema-basic:
+        specifier: 'catalog:'
+        version: 1.2.5
+      prosemirror-schema-list:
+        specifier: 'catalog:'
+        version: 1.6.1
+      prosemirror-state:
+        specifier: 'catalog:'
+        version: 1.4.4
+      prosemirror-view:
+        specifier: 'catalog:'
+        version: 1.46.0
+    devDependencies:
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../test-support
+
+  tools/e2e/upgrades:
+    dependencies:
+      '@coterie/cluster':
+        specifier: workspace:*
+        version: link:../../../packages/services/cluster
+      '@coterie/commit':
+        specifier: workspace:*
+        version: link:../../../packages/protocols/commit
+      '@coterie/crdt':
+        specifier: workspace:*
+        version: link:../../../packages/protocols/crdt
+      '@coterie/crdt-sync':
+        specifier: workspace:*
+        version: link:../../../packages/documents/crdt-sync
+      '@coterie/dht':
+        specifier: workspace:*
+        version: link:../../../packages/protocols/dht
+      '@coterie/gossip':
+        specifier: workspace:*
+        version: link:../../../packages/protocols/gossip
+      '@coterie/host':
+        specifier: workspace:*
+        version: link:../../../packages/foundation/host
+      '@coterie/paxos':
+        specifier: workspace:*
+        version: link:../../../packages/protocols/paxos
+      '@coterie/queue':
+        specifier: workspace:*
+        version: link:../../../packages/services/queue
+      '@coterie/raft':
+        specifier: workspace:*
+        version: link:../../../packages/protocols/raft
+      '@coterie/state-machine':
+        specifier: workspace:*
+        version: link:../../../packages/foundation/state-machine
+      '@coterie/zab':
+        specifier: workspace:*
+        version: link:../../../packages/protocols/zab
+    devDependencies:
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../test-support
 
   tools/plugin:
     dependencies:
@@ -3232,7 +3483,7 @@ importers:
         version: link:../../packages/testing/simulation
       '@coterie/stack':
         specifier: workspace:*
-        version: link:../../packages/foundation/stack
+        version: link:../../packages/protocols/stack
       '@coterie/state-machine':
         specifier: workspace:*
         version: link:../../packages/foundation/state-machine
@@ -3246,31 +3497,6 @@ importers:
         specifier: workspace:*
         version: link:../../packages/foundation/transport
 
-  tools/products:
-    dependencies:
-      '@coterie/bench':
-        specifier: workspace:*
-        version: link:../bench
-      '@coterie/broker':
-        specifier: workspace:*
-        version: link:../../packages/servers/broker
-      '@coterie/deploy':
-        specifier: workspace:*
-        version: link:../deploy
-      '@coterie/etcd':
-        specifier: workspace:*
-        version: link:../../packages/servers/etcd
-      '@coterie/zookeeper':
-        specifier: workspace:*
-        version: link:../../packages/servers/zookeeper
-      amqplib:
-        specifier: ^2.4.6
-        version: 2.4.6
-    devDependencies:
-      '@coterie/test-support':
-        specifier: workspace:*
-        version: link:../test-support
-
   tools/release:
     devDependencies:
       '@arethetypeswrong/core':
@@ -3279,6 +3505,9 @@ importers:
       '@coterie/test-support':
         specifier: workspace:*
         version: link:../test-support
+      '@coterie/transport':
+        specifier: workspace:^
+        version: link:../../packages/foundation/transport
       cross-spawn:
         specifier: 'catalog:'
         version: 8.0.0
@@ -3329,98 +3558,6 @@ importers:
       '@types/pg':
         specifier: 'catalog:'
         version: 8.23.1
-
-  tools/typing:
-    dependencies:
-      '@coterie/browser':
-        specifier: workspace:*
-        version: link:../browser
-      '@coterie/crdt':
-        specifier: workspace:*
-        version: link:../../packages/protocols/crdt
-      '@coterie/crdt-prosemirror':
-        specifier: workspace:*
-        version: link:../../packages/documents/crdt-prosemirror
-      '@coterie/crdt-sync':
-        specifier: workspace:*
-        version: link:../../packages/documents/crdt-sync
-      '@coterie/host':
-        specifier: workspace:*
-        version: link:../../packages/foundation/host
-      '@coterie/node-kit':
-        specifier: workspace:*
-        version: link:../../packages/foundation/node-kit
-      playwright-core:
-        specifier: 'catalog:'
-        version: 1.66.1
-      prosemirror-commands:
-        specifier: 'catalog:'
-        version: 1.7.3
-      prosemirror-keymap:
-        specifier: 'catalog:'
-        version: 1.2.3
-      prosemirror-model:
-        specifier: 'catalog:'
-        version: 1.26.0
-      prosemirror-schema-basic:
-        specifier: 'catalog:'
-        version: 1.2.5
-      prosemirror-schema-list:
-        specifier: 'catalog:'
-        version: 1.6.1
-      prosemirror-state:
-        specifier: 'catalog:'
-        version: 1.4.4
-      prosemirror-view:
-        specifier: 'catalog:'
-        version: 1.46.0
-    devDependencies:
-      '@coterie/test-support':
-        specifier: workspace:*
-        version: link:../test-support
-
-  tools/upgrades:
-    dependencies:
-      '@coterie/cluster':
-        specifier: workspace:*
-        version: link:../../packages/services/cluster
-      '@coterie/commit':
-        specifier: workspace:*
-        version: link:../../packages/protocols/commit
-      '@coterie/crdt':
-        specifier: workspace:*
-        version: link:../../packages/protocols/crdt
-      '@coterie/crdt-sync':
-        specifier: workspace:*
-        version: link:../../packages/documents/crdt-sync
-      '@coterie/dht':
-        specifier: workspace:*
-        version: link:../../packages/protocols/dht
-      '@coterie/gossip':
-        specifier: workspace:*
-        version: link:../../packages/protocols/gossip
-      '@coterie/host':
-        specifier: workspace:*
-        version: link:../../packages/foundation/host
-      '@coterie/paxos':
-        specifier: workspace:*
-        version: link:../../packages/protocols/paxos
-      '@coterie/queue':
-        specifier: workspace:*
-        version: link:../../packages/services/queue
-      '@coterie/raft':
-        specifier: workspace:*
-        version: link:../../packages/protocols/raft
-      '@coterie/state-machine':
-        specifier: workspace:*
-        version: link:../../packages/foundation/state-machine
-      '@coterie/zab':
-        specifier: workspace:*
-        version: link:../../packages/protocols/zab
-    devDependencies:
-      '@coterie/test-support':
-        specifier: workspace:*
-        version: link:../test-support
 
 packages:
 
@@ -4995,9 +5132,6 @@ packages:
 
   '@types/whatwg-mimetype@3.0.2':
     resolution: {integrity: sha512-c2AKvDT8ToxLIOUlN51gTiHXflsfIFisS4pO7pDPoKouJCESkhZnEy623gwP9laCy5lnLDAw1vAzu2vM2YLOrA==}
-
-  '@types/ws@8.18.1':
-    resolution: {integrity: sha512-ThVF6DCVhA8kUGy+aazFQ4kXQ7E1Ty7A3ypFOe0IcJV8O/M511G99AW24irKrW56Wt44yG9+ij8FaqoBGkuBXg==}
 
   '@types/ws@8.18.2':
     resolution: {integrity: sha512-67MQl+fpWKVTT1NYdnmo3U4sc/xPo/zQBncVnI74qmQa0z/b+1g6iYqNmGCPbxO+zz2aklb08a0oHfegiVd0/w==}
@@ -7777,9 +7911,6 @@ packages:
   prosemirror-changeset@2.4.7:
     resolution: {integrity: sha512-wuLDAOplnfuxc6Xo9AOiRdyIol3ccFS3Ys9jv+1u8osnqdMjgmK8BljtT77wDB0m/c7qVN3AOg5Tu0fo7bsfYg==}
 
-  prosemirror-commands@1.7.2:
-    resolution: {integrity: sha512-q6Q6szxqdu9Xd6EcdKsqXghu5nQdZTpB4Q9yd04WRc7/jt763e/rT60Owh0L1GYY+T46o5rD+9lEN36dZS43tw==}
-
   prosemirror-commands@1.7.3:
     resolution: {integrity: sha512-0qasJJL5b8qa12ofih8FNsEHHGND83CxKHTYqnkyBB0jZXyeoZCnknJW/TjSs9Tv3l5aHWTnCaPeYI8BdpCIJQ==}
 
@@ -8881,9 +9012,6 @@ packages:
     resolution: {integrity: sha512-0LBpwZKNn4e6YZRDuHVvzXsSHlCx6nTk2B0O9KWQ2vUe3lau7PYPcmnFpJfOwEUTNcKn39x4GgzVU+dQyIJnNg==}
     engines: {node: '>= 12'}
 
-  zod@4.6.7:
-    resolution: {integrity: sha512-g8W2D2kU6a8untc053fX1uVBKzM7yqAxW/3zwk83+6RyF2+SKOuV+c0wBDhUwzV1PaGapmZH+rmcUzPf+3CGwg==}
-
   zod@4.7.4:
     resolution: {integrity: sha512-Zg2ELt04O4gl2YtJPEsC5je428+/edPpaegUxHdqZ39kj+NrVK3wQVhm10bcAXkr5fRwSLjLrExl6IiUnJnJyA==}
 
@@ -9014,7 +9142,7 @@ snapshots:
   '@astrojs/sitemap@3.7.6':
     dependencies:
       sitemap: 10.0.0
-      zod: 4.6.7
+      zod: 4.7.4
 
   '@astrojs/starlight@0.43.3(astro@7.5.8(@types/node@26.6.13)(aws4fetch@1.0.20)(esbuild@0.28.2)(yaml@2.9.1))(typescript@6.0.3)':
     dependencies:
@@ -9067,7 +9195,7 @@ snapshots:
       rolldown: 1.5.1
       smol-toml: 1.9.1
       vite: 8.4.6(@types/node@26.6.13)(esbuild@0.28.2)(yaml@2.9.1)
-      zod: 4.6.7
+      zod: 4.7.4
     transitivePeerDependencies:
       - '@typescript-eslint/types'
 
@@ -10185,7 +10313,7 @@ snapshots:
   '@tiptap/pm@3.35.4':
     dependencies:
       prosemirror-changeset: 2.4.7
-      prosemirror-commands: 1.7.2
+      prosemirror-commands: 1.7.3
       prosemirror-dropcursor: 1.8.4
       prosemirror-gapcursor: 1.4.1
       prosemirror-history: 1.5.3
@@ -10361,10 +10489,6 @@ snapshots:
   '@types/use-sync-external-store@0.0.6': {}
 
   '@types/whatwg-mimetype@3.0.2': {}
-
-  '@types/ws@8.18.1':
-    dependencies:
-      '@types/node': 24.19.2
 
   '@types/ws@8.18.2':
     dependencies:
@@ -10809,7 +10933,7 @@ snapshots:
       vite: 8.4.6(@types/node@26.6.13)(esbuild@0.28.2)(yaml@2.9.1)
       vitefu: 1.1.4(vite@8.4.6(@types/node@26.6.13)(esbuild@0.28.2)(yaml@2.9.1))
       xxhash-wasm: 1.1.0
-      zod: 4.6.7
+      zod: 4.7.4
     transitivePeerDependencies:
       - '@azure/app-configuration'
       - '@azure/cosmos'
@@ -12030,7 +12154,7 @@ snapshots:
     dependencies:
       '@types/node': 24.19.2
       '@types/whatwg-mimetype': 3.0.2
-      '@types/ws': 8.18.1
+      '@types/ws': 8.18.2
       buffer-image-size: 0.6.4
       entities: 7.0.1
       whatwg-mimetype: 3.0.0
@@ -12895,7 +13019,7 @@ snapshots:
   mqtt@5.18.1:
     dependencies:
       '@types/readable-stream': 4.0.25
-      '@types/ws': 8.18.1
+      '@types/ws': 8.18.2
       commist: 3.2.0
       concat-stream: 2.0.0
       debug: 4.4.3
@@ -13363,12 +13487,6 @@ snapshots:
 
   prosemirror-changeset@2.4.7:
     dependencies:
-      prosemirror-transform: 1.14.0
-
-  prosemirror-commands@1.7.2:
-    dependencies:
-      prosemirror-model: 1.26.0
-      prosemirror-state: 1.4.4
       prosemirror-transform: 1.14.0
 
   prosemirror-commands@1.7.3:
@@ -14589,8 +14707,6 @@ snapshots:
     dependencies:
       cmake-ts: 1.0.2
       node-addon-api: 8.9.2
-
-  zod@4.6.7: {}
 
   zod@4.7.4: {}
 

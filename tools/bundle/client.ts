@@ -17,16 +17,15 @@ export const installedBytesMax = 5_000_000;
 /** Matches `PACKAGE/FILE`, where FILE is relative to the package's `src`. */
 const serverCode: readonly RegExp[] = [
   // Every package that is not named here, such as the storage and Raft.
-  /^(?!(client|client-protocol|cluster|coordination|hashing|host|log-engine|node-kit|objects|options|ports|queue|server-shell|service-blocks|state-machine|store|tasks|transport)\/)/,
+  /^(?!(client|cluster|coordination|hashing|log-engine|node-kit|objects|options|ports|queue|service-kit|state-machine|store|tasks|transport)\/)/,
   // A client shares only the flow control, which has no sockets.
   /^transport\/(?!link\/(window|pace)\.)/,
   /\/gen\//,
-  /^host\/(?!errors)/,
   /^log-engine\/(?!errors|consensus-errors|options|overload\/|node\/proposals\/(session|attempts)\.|groups\/failure-detector)/,
   /^state-machine\/(replica|sessions|simple|snapshot)/,
-  /^server-shell\/node\//,
-  /^service-blocks\/(marker|members\/|open-group)/,
-  /^client-protocol\/gateway\/(connection|gateway|served-log)/,
+  /^service-kit\/(disk-state|server-shell\/node)\//,
+  /^service-kit\/blocks\/(marker|members\/|open-group)/,
+  /^service-kit\/client-protocol\/gateway\/(connection|gateway|served-log)/,
   /^cluster\/(core|backup|gateway|legacy|local|node|peers|problems|recovery|settings|thread)/,
   /^cluster\/(http\/(api|routes)|tokens\/(?!tokens\.|client-token|token-source)|share-folder|verify-backup)/,
   /^(store|queue|coordination)\/(core\/(machine|state|(encoding\/)?snapshot|keyspace\/version-store)|node\/(open\.|disk\/))/,

@@ -24,14 +24,8 @@ const layers = [...groups, "apps", "tools"];
 /** Every protocol may use these. */
 const basicProtocols = ["@coterie/clocks", "@coterie/hashing"];
 
-/** Protocols that are built on another protocol: the logs of Paxos and Zab replicate entries like Raft. */
-const builtOn: Readonly<Record<string, string>> = {
-  "@coterie/paxos": "@coterie/raft",
-  "@coterie/zab": "@coterie/raft",
-};
-
 const layerOf = ({ folder }: Project): string =>
-  folder === "packages/coterie" ? "apps" : folder.split("/").at(-2)!;
+  folder === "packages/coterie" ? "apps" : folder.replace(/^packages\//, "").split("/")[0]!;
 
 const isProtocol = (project: Project): boolean => ["protocols", "teaching"].includes(layerOf(project));
 
@@ -53,8 +47,10 @@ function ruleAgainst(from: Project, to: Project): string | undefined {
   // Tests may also use what users pass to a package, such as a replicated log.
   if (!isInstalled || !groups.includes(own)) return undefined;
   if (its === "testing" && own !== its) return "make it a development dependency or an optional peer";
+  if (to.name === "@coterie/host" && (own === "foundation" || isProtocol(from)))
+    return "a protocol runs on any Host; import the name from the package that defines it";
   if (its === "teaching") return "only apps may use the packages for teaching";
-  if (isProtocol(from) && isProtocol(to) && ![...basicProtocols, builtOn[from.name]].includes(to.name))
+  if (isProtocol(from) && isProtocol(to) && !basicProtocols.includes(to.name))
     return "protocols do not import each other; a service or an app combines them";
   return undefined;
 }

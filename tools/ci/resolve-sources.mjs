@@ -4,7 +4,8 @@ import { existsSync } from "node:fs";
 import module from "node:module";
 
 const root = new URL("../../", import.meta.url).href;
-const ownFile = /^(packages\/coterie|(?:packages\/\w+|apps|tools)\/[\w-]+)\/(?!.*node_modules\/).*\.ts$/;
+const ownFile =
+  /^(packages\/coterie|(?:packages\/\w+|apps|tools\/e2e|tools)\/[\w-]+)\/(?!.*node_modules\/).*\.ts$/;
 /** What each project's imports of other projects have resolved to. */
 const known = new Map();
 

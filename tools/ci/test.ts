@@ -128,7 +128,12 @@ async function runAffected(given: string | undefined): Promise<void> {
   // The examples of all pages take minutes, so they belong to the trials.
   const pages = changed("--diff-filter=d").filter((file) => /^[^.].*\.md$/.test(file));
   if (pages.length === 0) return;
-  await results.check("types of examples", ["node", "tools/e2e/doc-examples/src/main.ts", "--types", ...pages]);
+  await results.check("types of examples", [
+    "node",
+    "tools/e2e/doc-examples/src/main.ts",
+    "--types",
+    ...pages,
+  ]);
   await results.check("examples", ["node", "tools/e2e/doc-examples/src/main.ts", "--parallel=2", ...pages]);
 }
 

@@ -36,6 +36,7 @@ export const projectFolders = () => [
   ...projectsIn("apps", root),
   ...packageFolders().values(),
   ...projectsIn("tools", root),
+  ...projectsIn("tools/e2e", root),
 ];
 
 export function packagePath(name, ...inside) {

@@ -41,7 +41,7 @@ export const pageFiles = (): string[] =>
     ...groups.map((group) => `packages/${group}/README.md`),
     ...inProjects("*.md", "docs/**/*.md"),
     "{apps,tools}/README.md",
-    "tools/*/README.md",
+    "tools/{*,e2e/*}/README.md",
   );
 
 export interface Entry {

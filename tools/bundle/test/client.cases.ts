@@ -18,13 +18,13 @@ test("the client's build refuses the code of a node", (t) => {
   t.deepEqual(problemsOf(fine), []);
   for (const file of [
     "queue/core/machine.ts",
-    "disk-state/sqlite-file.ts",
+    "service-kit/disk-state/sqlite-file.ts",
     "transport/zmtp/curve.ts",
     "storage/journal/group-commit/committer.ts",
     "log-engine/node/log-node.ts",
     "host/create-host.ts",
     "cluster/node/start-cluster.ts",
-    "client-protocol/gateway/gateway.ts",
+    "service-kit/client-protocol/gateway/gateway.ts",
   ])
     t.regex(problemsOf({ ...fine, files: [file] }).join(), /is server code/, file);
 });

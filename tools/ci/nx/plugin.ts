@@ -14,7 +14,7 @@ function configure(workspace: string, manifest: string): object {
 }
 
 export const createNodes = [
-  "{apps/*,tools/*,packages/*,packages/*/*}/package.json",
+  "{apps/*,tools/*,tools/e2e/*,packages/*,packages/*/*}/package.json",
   (manifests: readonly string[], _options: unknown, context: { readonly workspaceRoot: string }): object[] =>
     manifests.map((manifest) => [manifest, configure(context.workspaceRoot, manifest)]),
 ];

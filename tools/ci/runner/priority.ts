@@ -6,7 +6,7 @@ import test from "ava";
 import { isSimulation } from "./failed-files.ts";
 
 /** In these packages, `quick.test.ts` mostly simulates and searches. */
-const computing = "broker client-protocol crdt dht log-engine paxos raft tasks zab".split(" ");
+const computing = "broker crdt dht log-engine paxos raft service-kit tasks zab".split(" ");
 
 const { file } = test.meta;
 if (isSimulation(file) || (basename(file) === "quick.test.ts" && computing.includes(basename(process.cwd()))))

@@ -87,7 +87,6 @@ test("every exported error class calls shareClass with its own name", (t) => {
     distinct.filter((key) => !Object.hasOwn(ours[key]!, "shared") || !key.endsWith(`.${ours[key]!.name}`)),
     [],
   );
-  t.is(new Set(read("packages/*/*/src/share-class.ts")).size, 1, "the copies of share-class.ts differ");
 });
 
 test("instanceof gives the same answers between two minified copies as within one", (t) => {

@@ -16,7 +16,13 @@ export function checkName(tree: Tree, kind: "app" | "package", name: string): vo
     );
   if (reserved.includes(name))
     throw new Error(`the workspace's tools skip folders named "${name}": choose another name`);
-  for (const parent of ["packages", ...groups.map((group) => `packages/${group}`), "apps", "tools"])
+  for (const parent of [
+    "packages",
+    ...groups.map((group) => `packages/${group}`),
+    "apps",
+    "tools",
+    "tools/e2e",
+  ])
     for (const child of tree.children(parent)) {
       const folder = `${parent}/${child}`;
       if (child === name)

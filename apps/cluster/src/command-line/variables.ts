@@ -1,5 +1,5 @@
-import { refuseMisspelledVariables } from "@coterie/host/internal";
 import { warnOfSetting } from "@coterie/options";
+import { refuseMisspelledVariables } from "@coterie/options/internal";
 import { SettingsError } from "@coterie/server/internal";
 import type { Command } from "commander";
 

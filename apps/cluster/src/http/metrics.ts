@@ -1,5 +1,5 @@
 import type { Host } from "@coterie/host";
-import { healthDescription, transportDescription } from "@coterie/host/internal";
+import { healthDescription, transportDescription } from "@coterie/node-kit/internal";
 import {
   addGroupMetrics,
   addRoundTrips,

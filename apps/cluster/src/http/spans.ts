@@ -1,4 +1,4 @@
-import { decorated } from "@coterie/host/internal";
+import { decorated } from "@coterie/node-kit/internal";
 import {
   type Attributes,
   context,

@@ -1,6 +1,6 @@
 import { readFile, rename, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { decodeTextFile } from "@coterie/node-kit";
+import { decodeTextFile } from "@coterie/options";
 import { generateKeys, type KeyPair, type NodeId, type SecurityOptions } from "@coterie/transport";
 import { KeyFileError } from "../errors.ts";
 import { makeFolder } from "../folders.ts";

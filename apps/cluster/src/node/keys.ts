@@ -1,7 +1,7 @@
 import type { Host } from "@coterie/host";
 import { type Consensus, hastenFirstElection } from "@coterie/log-engine";
-import { type Group, type RunningNode, whyNotReady } from "@coterie/service-kit/internal/node";
 import { VoteKeeper } from "@coterie/service-kit/internal";
+import { type Group, type RunningNode, whyNotReady } from "@coterie/service-kit/internal/node";
 import type { StateMachine } from "@coterie/state-machine";
 import type { OpenLog } from "@coterie/store";
 import {

@@ -1,6 +1,6 @@
 import type { Clock, Host } from "@coterie/host";
-import type { Group } from "@coterie/service-kit/internal/node";
 import { Reconciler } from "@coterie/service-kit/internal";
+import type { Group } from "@coterie/service-kit/internal/node";
 import type { Logger } from "pino";
 
 const checkEveryMs = 1_000;

@@ -6,9 +6,9 @@ import {
   OptionError,
   type OptionTable,
   refuseAsync,
-  type Wait,
   warnOfSetting,
-} from "@coterie/node-kit";
+} from "@coterie/options";
+import type { Wait } from "@coterie/ports";
 import type { Content } from "./content.ts";
 
 /** A client's request to open a document, as passed to `authorize`. */

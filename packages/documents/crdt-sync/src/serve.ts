@@ -1,14 +1,8 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
-import {
-  bytesCodec,
-  type Closable,
-  closable,
-  type Host,
-  OptionError,
-  requireHost,
-  type Wait,
-} from "@coterie/node-kit";
+import { bytesCodec, type Closable, closable, type Host, requireHost } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
+import type { Wait } from "@coterie/ports";
 import { Attachments, type ServerAttachments } from "./attachments/server.ts";
 import type { Content } from "./content.ts";
 import type { DocumentHistory } from "./history/interface.ts";

@@ -1,4 +1,5 @@
-import type { Cancel, Clock, Log, LogFields } from "@coterie/node-kit";
+import type { Log, LogFields } from "@coterie/node-kit";
+import type { Cancel, Clock } from "@coterie/ports";
 
 /** How many groups get lines of their own when many have the same event. */
 const namedMax = 3;

@@ -1,5 +1,6 @@
 import { deleteOldest, errorText } from "@coterie/node-kit";
-import type { Encounter, Greeting, NodeId } from "@coterie/transport";
+import type { NodeId } from "@coterie/ports";
+import type { Encounter, Greeting } from "@coterie/transport";
 import {
   type ClusterIdentity,
   founderIds,

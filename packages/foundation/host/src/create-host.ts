@@ -4,7 +4,6 @@ import {
   checkNode,
   fieldsOfError,
   type Host,
-  isNodeId,
   type Log,
   type LogFields,
   type Logger,
@@ -15,26 +14,20 @@ import {
   NodeHealth,
   openLog,
   type Random,
-  refuseAsync,
-  refuseUnknown,
   reportRepair,
   seededRandom,
-  syncResult,
   systemClock,
   withoutContext,
 } from "@coterie/node-kit";
 import { HostRegister } from "@coterie/node-kit/internal";
-import type { AllowUndefined } from "@coterie/options";
-import { type Disk, type DiskRoom, diskRoomOf, fileDisk, openCompactingJournal } from "@coterie/storage";
+import { jsonCodec } from "@coterie/node-kit/wire";
+import { type AllowUndefined, refuseAsync, refuseUnknown, syncResult } from "@coterie/options";
+import { type Channel, type Clock, type Disk, isNodeId, type NodeId, type Transport } from "@coterie/ports";
+import { type DiskRoom, diskRoomOf, fileDisk, openCompactingJournal } from "@coterie/storage";
 import {
-  type Channel,
-  type Clock,
   createZmqTransport,
   InvalidNodeIdError,
-  jsonCodec,
-  type NodeId,
   type RefusedPeer,
-  type Transport,
   warnOfRefusal,
   type ZmqTransportOptions,
 } from "@coterie/transport";

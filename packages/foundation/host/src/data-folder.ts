@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { join, resolve } from "node:path";
-import { OptionError, plainValue, unexpandedVariable } from "@coterie/node-kit";
+import { OptionError, plainValue, unexpandedVariable } from "@coterie/options";
 
 /** The folder in which a command keeps its data. */
 export interface DataFolder {

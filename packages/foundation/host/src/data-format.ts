@@ -1,6 +1,6 @@
+import { NewerDataError } from "@coterie/node-kit";
 import { type DataFormat, formatOf, readFormatMarker } from "@coterie/node-kit/internal";
-import type { Disk } from "@coterie/storage";
-import { NewerDataError } from "./errors.ts";
+import type { Disk } from "@coterie/ports";
 
 export { type DataFormat, formatOf };
 

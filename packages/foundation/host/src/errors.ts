@@ -39,24 +39,6 @@ export class WornFolderError extends Error {
 }
 
 /**
- * A newer release has written data that this release cannot read. The node has not changed that data.
- * - May have happened: not applicable
- * - What to do: Start the node with the newer release. To go back to this release, restore a backup from before the upgrade.
- */
-export class NewerDataError extends Error {
-  readonly code = "HOST_NEWER_DATA";
-  override readonly name = "NewerDataError";
-  constructor(what: string, release?: string) {
-    const needed = release === undefined ? "the release that wrote the data" : `Coterie release ${release}`;
-    super(
-      `${what}. Start this node with ${needed} or a later one, or restore a backup from before the upgrade.`,
-    );
-  }
-
-  static readonly shared?: unknown = /* @__PURE__ */ shareClass(NewerDataError, "host.NewerDataError");
-}
-
-/**
  * An option of `createHost` is invalid.
  * - May have happened: no
  * - What to do: Correct the value named in the message.

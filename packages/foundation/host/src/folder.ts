@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
-import { isNodeId, type NodeId } from "@coterie/ports";
-import { type Disk, fileDisk, type MirroredFile, openMirroredFile, readMirroredFile } from "@coterie/storage";
+import { type Disk, isNodeId, type NodeId } from "@coterie/ports";
+import { fileDisk, type MirroredFile, openMirroredFile, readMirroredFile } from "@coterie/storage";
 import {
   type ClusterIdentity,
   identityOfAdoption,

@@ -1,76 +1,52 @@
+// A program that uses a host gets the names of the manual here. Our own packages import each from the package that defines it.
 export {
   BusyError,
   bytesCodec,
-  type Cancel,
   type CannotBeStored,
-  type Channel,
-  type ChannelOptions,
-  type Clock,
   type Closable,
-  type Codec,
   type Core,
-  type Disk,
-  type DiskFile,
-  type Driver,
-  type DriverParts,
-  type DrivingHost,
   drive,
   type Effect,
   Events,
-  type FailureOptions,
-  type Health,
   type Host,
   InvariantError,
   invariant,
-  isNodeId,
-  type LinkStatus,
   ListenerError,
   type LogFields,
   type Logger,
   type LogLevel,
-  type MeasuredPart,
-  type Metric,
-  type MetricsDescription,
-  type MetricsSource,
-  type NodeId,
-  NodeOnlyError,
+  NewerDataError,
   nextOpening,
-  type Opening,
-  OptionError,
-  type Persist,
   processIdOf,
   prometheusMetrics,
-  type QueuedMessage,
   type Random,
-  type Receiver,
-  type Scrub,
-  type Send,
-  type SendOptions,
-  type SendWatcher,
-  type StateDatabase,
-  type StateDisk,
-  type StateReader,
-  type StateStatement,
-  type StateWriter,
   StoppedError,
   type Storable,
-  type SystemClockOptions,
   seededRandom,
   sleep,
   systemClock,
   TimeoutError,
-  type Transport,
-  type Wait,
-  type WaitFailures,
   Waiting,
   withHost,
   withoutContext,
   withTransport,
 } from "@coterie/node-kit";
-export type { AllowUndefined } from "@coterie/options";
+export { jsonCodec } from "@coterie/node-kit/wire";
+export { NodeOnlyError, OptionError } from "@coterie/options";
+export {
+  type Cancel,
+  type Channel,
+  type Clock,
+  type Codec,
+  type Disk,
+  isNodeId,
+  type NodeId,
+  type StateDisk,
+  type Transport,
+  type Wait,
+} from "@coterie/ports";
 export { lockFolder } from "@coterie/storage";
 export { FolderInUseError, FolderLockError } from "@coterie/storage/errors";
-export { FastWriter, jsonCodec } from "@coterie/transport/codecs";
 export { createHost } from "#node/create-host";
 export { dataFolderOf } from "#node/data-folder";
 export { adoptFolder, folderOwner } from "#node/folder";
@@ -78,10 +54,4 @@ export { keysFromSecretFile } from "#node/secret-file";
 export type { HostHandle, HostOptions } from "./create-host.ts";
 export type { DataFolder } from "./data-folder.ts";
 export { raiseFormat } from "./data-format.ts";
-export {
-  ForeignFolderError,
-  HostOptionError,
-  NewerDataError,
-  OutdatedFolderError,
-  WornFolderError,
-} from "./errors.ts";
+export { ForeignFolderError, HostOptionError, OutdatedFolderError, WornFolderError } from "./errors.ts";

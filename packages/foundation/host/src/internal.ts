@@ -1,6 +1,5 @@
 // For Coterie's own packages. Any release may change these exports.
 
-export * from "@coterie/node-kit/internal";
 export { ClusterGuard, type ClusterGuardParts } from "./cluster-guard.ts";
 export type { ClusterIdentity } from "./cluster-identity.ts";
 export { canRead, formatFloor } from "./data-format.ts";

@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import type { Disk } from "@coterie/storage";
+import type { Disk } from "@coterie/ports";
 import { isDiskFull } from "@coterie/storage/errors";
 
 /** A file in the node's folder that only takes up space. */

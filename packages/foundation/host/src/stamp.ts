@@ -1,7 +1,7 @@
 import { chmodSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Disk } from "@coterie/storage";
+import type { Disk } from "@coterie/ports";
 
 /**
  * The empty file `host/stamp-N`, by which a node recognizes a copy of its folder: no tool can copy a creation time. Each start

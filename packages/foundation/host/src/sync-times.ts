@@ -1,5 +1,6 @@
-import type { Disk, MetricsDescription } from "@coterie/node-kit";
+import type { MetricsDescription } from "@coterie/node-kit";
 import { Histogram } from "@coterie/node-kit/internal";
+import type { Disk } from "@coterie/ports";
 
 const bounds: readonly number[] = [0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5];
 

@@ -1,4 +1,5 @@
-import { type Disk, DiskError, type DiskFile } from "@coterie/storage";
+import type { Disk, DiskFile } from "@coterie/ports";
+import { DiskError } from "@coterie/storage";
 
 /** Ends all changes to a host's folder before its lock is released. Reading, syncing and closing change nothing, and go on. */
 export class WriteFence implements AsyncDisposable {

@@ -1,4 +1,4 @@
-import { shareClass } from "@coterie/node-kit";
+import { shareClass } from "@coterie/options";
 import { GroupError } from "./errors.ts";
 
 // Errors of logs that elect a leader, in addition to those of any log. Protocols extend these classes.

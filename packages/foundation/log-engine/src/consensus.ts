@@ -1,4 +1,4 @@
-import type { NodeId, Wait } from "@coterie/host";
+import type { NodeId, Wait } from "@coterie/ports";
 import type { Log } from "./core/log.ts";
 import type { Folder, Members } from "./core/members.ts";
 import type { ReadOptions } from "./options.ts";

@@ -1,5 +1,6 @@
 import * as kit from "@coterie/node-kit";
-import { isError, shareClass } from "@coterie/node-kit";
+import { isError } from "@coterie/node-kit";
+import { shareClass } from "@coterie/options";
 
 // The errors of any replicated log. Each protocol extends these classes with its own codes and passes them in with its
 // `Protocol`, so that users can catch the classes that the protocol's package exports.

@@ -1,4 +1,4 @@
-import type { Host } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
 import type { Consensus } from "./consensus.ts";
 
 /** The pause between two attempts grows by this step, up to `pauseMsMax`. */

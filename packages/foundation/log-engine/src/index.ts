@@ -1,4 +1,4 @@
-export type { Closable } from "@coterie/host";
+export type { Closable } from "@coterie/node-kit";
 export type * from "./consensus.ts";
 export * from "./consensus-errors.ts";
 export {

@@ -1,5 +1,4 @@
-import type { NodeId } from "@coterie/host";
-import type { LinkStatus, SendOptions, Transport } from "@coterie/transport";
+import type { LinkStatus, NodeId, SendOptions, Transport } from "@coterie/ports";
 
 /** Lets a message overtake the data that waits in its channel. */
 export const urgent: SendOptions = { urgent: true };

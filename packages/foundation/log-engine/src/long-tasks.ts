@@ -1,5 +1,5 @@
-import type { Clock } from "@coterie/host";
 import { sleepUntil } from "@coterie/node-kit";
+import type { Clock } from "@coterie/ports";
 
 /** How long a task may keep the event loop busy. */
 const turnMs = 4;

@@ -1,8 +1,8 @@
-import type { Host, NodeId, Wait } from "@coterie/host";
-import { chooseOptions, errorText, type OptionTable, requireHost } from "@coterie/node-kit";
+import { errorText, type Host, requireHost } from "@coterie/node-kit";
+import { chooseOptions, type OptionTable } from "@coterie/options";
+import { isNodeId, type NodeId, type Wait } from "@coterie/ports";
 import type { AnyStateMachine, SessionOptions } from "@coterie/state-machine";
 import { checkCallbacks } from "@coterie/state-machine/internal";
-import { isNodeId } from "@coterie/transport";
 import type { TimeLimit } from "./overload/time-limit.ts";
 import type { LogErrors } from "./protocol.ts";
 

@@ -1,6 +1,7 @@
-import type { Channel, Host, NodeId } from "@coterie/host";
-import { errorText, refuseAsync, shareClass, syncResult } from "@coterie/node-kit";
-import { RemoteError, StreamFailedError } from "@coterie/transport";
+import { errorText, type Host } from "@coterie/node-kit";
+import { RemoteError, StreamFailedError } from "@coterie/node-kit/rpc";
+import { refuseAsync, shareClass, syncResult } from "@coterie/options";
+import type { Channel, NodeId } from "@coterie/ports";
 import { MemberRefusedError } from "./errors.ts";
 import type { LogErrors } from "./protocol.ts";
 import { warnOfMachine } from "./warn.ts";

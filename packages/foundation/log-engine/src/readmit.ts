@@ -1,5 +1,5 @@
-import { type Host, type NodeId, StoppedError } from "@coterie/host";
-import { errorText } from "@coterie/node-kit";
+import { errorText, type Host, StoppedError } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { Consensus } from "./consensus.ts";
 
 /**

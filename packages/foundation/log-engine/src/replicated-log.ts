@@ -1,4 +1,4 @@
-import type { NodeId, Wait } from "@coterie/host";
+import type { NodeId, Wait } from "@coterie/ports";
 import type { Session } from "./node/proposals/session.ts";
 import type { ProposeOptions, ReadOptions } from "./options.ts";
 

@@ -1,4 +1,4 @@
-import type { Host, Random } from "@coterie/host";
+import type { Host, Random } from "@coterie/node-kit";
 
 /** One stream for each process. A new fork would repeat its numbers when the process opens a log again. */
 const streams: WeakMap<Random, Random> = new WeakMap();

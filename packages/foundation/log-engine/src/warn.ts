@@ -1,5 +1,5 @@
-import type { Host } from "@coterie/host";
-import { emitWarning, errorText, fieldsOfError } from "@coterie/node-kit";
+import { errorText, fieldsOfError, type Host } from "@coterie/node-kit";
+import { emitWarning } from "@coterie/options";
 
 /** Tells the operator why a group has stopped. `host.fail` is not enough, because it logs only the host's first failure. */
 export function reportFailure(host: Pick<Host, "warn" | "info">, group: string, error: Error): void {

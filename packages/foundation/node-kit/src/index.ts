@@ -1,5 +1,4 @@
-export * from "@coterie/options";
-export * from "@coterie/ports";
+export { OptionError } from "@coterie/options";
 export { asRunningWork, reserveShare, withoutContext } from "#context";
 export { type Closable, closable } from "./closable.ts";
 export type { Core, Effect, Persist, Send } from "./core.ts";
@@ -10,6 +9,7 @@ export {
   type FailureOptions,
   InvariantError,
   invariant,
+  NewerDataError,
   StoppedError,
   TimeoutError,
 } from "./errors.ts";

@@ -1,6 +1,5 @@
 // For the packages of Coterie only. Any release may change these exports.
 
-export * from "@coterie/options/internal";
 export type { HandlerCall, Middleware } from "./handlers/handler-call.ts";
 export { handlerSignal } from "./handlers/handler-signal.ts";
 export * from "./handlers/hook.ts";

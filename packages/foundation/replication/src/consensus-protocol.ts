@@ -1,6 +1,6 @@
-import type { Random } from "@coterie/host";
 import type { ConsensusErrors, Protocol, RecoveredLog } from "@coterie/log-engine";
-import type { Codec } from "@coterie/transport";
+import type { Random } from "@coterie/node-kit";
+import type { Codec } from "@coterie/ports";
 import type { LeaderCore } from "./core/leader-core.ts";
 import type { LeaderOptions } from "./core/leader-options.ts";
 import type { LeaderMessage } from "./core/replication-state.ts";

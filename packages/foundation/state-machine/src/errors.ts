@@ -1,4 +1,4 @@
-import { shareClass } from "./share-class.ts";
+import { shareClass } from "@coterie/options";
 
 /**
  * A log entry cannot be decoded as a command.

@@ -1,4 +1,4 @@
-import { emitWarning, errorText, refuseUnknown, withoutContext } from "@coterie/node-kit";
+import { errorText, withoutContext } from "@coterie/node-kit";
 import {
   channelId,
   checkDecoded,
@@ -7,6 +7,7 @@ import {
   refuseAsyncCodec,
   release,
 } from "@coterie/node-kit/wire";
+import { emitWarning, refuseUnknown } from "@coterie/options";
 import type { Channel, ChannelOptions, Codec, NodeId, Receiver, SendOptions } from "@coterie/ports";
 import { ChannelInUseError, InvalidOptionError } from "./errors.ts";
 import type { Counters } from "./metrics.ts";

@@ -1,5 +1,6 @@
-import { errorText, shareClass } from "@coterie/node-kit";
+import { errorText } from "@coterie/node-kit";
 import { type RemoteCode, TransportError } from "@coterie/node-kit/rpc";
+import { shareClass } from "@coterie/options";
 import type { NodeId } from "@coterie/ports";
 
 export {

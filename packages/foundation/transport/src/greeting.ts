@@ -1,4 +1,5 @@
-import { errorText, refuseAsync, syncResult } from "@coterie/node-kit";
+import { errorText } from "@coterie/node-kit";
+import { refuseAsync, syncResult } from "@coterie/options";
 import type { NodeId } from "@coterie/ports";
 import { InvalidOptionError } from "./errors.ts";
 

@@ -1,10 +1,4 @@
-export {
-  bytesCodec,
-  type Closable,
-  NodeOnlyError,
-  type SystemClockOptions,
-  systemClock,
-} from "@coterie/node-kit";
+export { bytesCodec, type Closable, type SystemClockOptions, systemClock } from "@coterie/node-kit";
 export {
   type CallOptions,
   createRpc,
@@ -24,7 +18,7 @@ export {
   type StreamsOptions,
 } from "@coterie/node-kit/rpc";
 export { encodeInto, FastWriter, jsonCodec } from "@coterie/node-kit/wire";
-export type { AllowUndefined } from "@coterie/options";
+export { type AllowUndefined, NodeOnlyError } from "@coterie/options";
 export {
   type Cancel,
   type Channel,

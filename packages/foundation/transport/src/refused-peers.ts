@@ -1,4 +1,5 @@
-import { emitWarning, errorText, withoutContext } from "@coterie/node-kit";
+import { errorText, withoutContext } from "@coterie/node-kit";
+import { emitWarning } from "@coterie/options";
 import type { NodeId } from "@coterie/ports";
 
 /** A peer that this node has refused, or that has refused this node. */

@@ -1,4 +1,4 @@
-import { shareClass } from "./share-class.ts";
+import { shareClass } from "@coterie/options";
 
 /** The base class of all errors in this package. */
 export abstract class ClocksError extends Error {

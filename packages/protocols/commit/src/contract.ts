@@ -1,6 +1,6 @@
 import { deepEqual, equal, rejects } from "node:assert/strict";
-import type { Host } from "@coterie/host";
-import { emitWarning } from "@coterie/node-kit";
+import type { Host } from "@coterie/node-kit";
+import { emitWarning } from "@coterie/options";
 import { type Site, type TransactionId, transactionId } from "./core/transaction-id.ts";
 import type { Participant } from "./participants/participant.ts";
 

@@ -1,4 +1,5 @@
-import { isError, shareClass } from "@coterie/node-kit";
+import { isError } from "@coterie/node-kit";
+import { shareClass } from "@coterie/options";
 
 /**
  * The transaction was aborted because it conflicted with another one, for example an older transaction that needed one of

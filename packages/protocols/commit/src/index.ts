@@ -1,4 +1,5 @@
-export { BusyError, OptionError, StoppedError, TimeoutError } from "@coterie/host";
+export { BusyError, StoppedError, TimeoutError } from "@coterie/node-kit";
+export { OptionError } from "@coterie/options";
 export { ChannelInUseError } from "@coterie/transport";
 export type { StepState } from "./core/effects.ts";
 export type { AbortReason, Ending } from "./core/outcome.ts";

@@ -1,5 +1,5 @@
-import type { Cancel, Host } from "@coterie/host";
-import { errorText } from "@coterie/node-kit";
+import { errorText, type Host } from "@coterie/node-kit";
+import type { Cancel } from "@coterie/ports";
 import { isDamage, type RecordJournal } from "@coterie/storage";
 
 /**

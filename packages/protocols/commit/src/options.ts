@@ -1,6 +1,7 @@
-import { type Host, isNodeId, type NodeId, OptionError, type Wait } from "@coterie/host";
 import type { LogOptions, ReplicatedLog } from "@coterie/log-engine";
-import { type Chosen, chooseOptions, type OptionTable } from "@coterie/node-kit";
+import type { Host } from "@coterie/node-kit";
+import { type Chosen, chooseOptions, OptionError, type OptionTable } from "@coterie/options";
+import { isNodeId, type NodeId, type Wait } from "@coterie/ports";
 import type { Termination } from "./core/commit-core.ts";
 import type { DecisionCommand, DecisionCounts } from "./core/replicated/decision-machine.ts";
 import type { Participant } from "./participants/participant.ts";

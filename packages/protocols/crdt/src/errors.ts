@@ -1,4 +1,4 @@
-import { shareClass } from "./share-class.ts";
+import { shareClass } from "@coterie/options";
 
 /** Base class of all errors of this package. `code` is stable; use it in a `switch`. */
 export abstract class CrdtError extends Error {

@@ -1,6 +1,6 @@
 // Checks the results of the application's functions.
-import { type Codec, type NodeId, OptionError } from "@coterie/host";
-import { refuseAsync, syncResult, warnOfSetting } from "@coterie/node-kit";
+import { OptionError, refuseAsync, syncResult, warnOfSetting } from "@coterie/options";
+import type { Codec, NodeId } from "@coterie/ports";
 
 /** Throws `OptionError`. */
 export function checkedCodec<Value>(codec: Codec<Value>): Codec<Value> {

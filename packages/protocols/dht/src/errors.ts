@@ -1,5 +1,6 @@
-import { type NodeId, TimeoutError } from "@coterie/host";
-import { shareClass } from "@coterie/node-kit";
+import { TimeoutError } from "@coterie/node-kit";
+import { shareClass } from "@coterie/options";
+import type { NodeId } from "@coterie/ports";
 
 // The errors that only this package has. Common errors, such as `OptionError` and `StoppedError`, are in @coterie/host.
 

@@ -1,4 +1,5 @@
-export { BusyError, OptionError, StoppedError, TimeoutError } from "@coterie/host";
+export { BusyError, StoppedError, TimeoutError } from "@coterie/node-kit";
+export { OptionError } from "@coterie/options";
 export { DiskError, DiskFullError, JournalCorruptError } from "@coterie/storage/errors";
 export {
   AwayTooLongError,

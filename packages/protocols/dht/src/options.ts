@@ -1,11 +1,12 @@
-import { type Codec, isNodeId, type NodeId, OptionError } from "@coterie/host";
 import {
   type Chosen,
   chooseOptions,
+  OptionError,
   type OptionRule,
   type OptionTable,
   refuseAsync,
-} from "@coterie/node-kit";
+} from "@coterie/options";
+import { type Codec, isNodeId, type NodeId } from "@coterie/ports";
 import { values } from "@coterie/state-machine";
 import { checkedCodec } from "./callbacks.ts";
 import { defaultKeepDeletedMs } from "./core/storage/replica.ts";

@@ -1,5 +1,5 @@
 // In a bundle for browsers, each import of `#node/...` leads to this file.
-import { NodeOnlyError } from "@coterie/host";
+import { NodeOnlyError } from "@coterie/options";
 import { needsLookup } from "./node/seeds/seed-patterns.ts";
 
 export async function addressesOfSeed(seed: string): Promise<readonly string[]> {

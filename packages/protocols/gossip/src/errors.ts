@@ -1,4 +1,5 @@
 import * as kit from "@coterie/node-kit";
+import { shareClass } from "@coterie/options";
 
 // The errors of this package. Each extends the @coterie/host class with the same name, so a check for either class works.
 
@@ -10,10 +11,7 @@ import * as kit from "@coterie/node-kit";
 export class OptionError extends kit.OptionError {
   override readonly code = "GOSSIP_OPTION";
   override readonly name = "OptionError";
-  static override readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(
-    OptionError,
-    "gossip.OptionError",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(OptionError, "gossip.OptionError");
 }
 
 /**
@@ -28,7 +26,7 @@ export class InvariantError extends kit.InvariantError {
     super(`Invariant broken: ${what}. This node has stopped; start it again.`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
     InvariantError,
     "gossip.InvariantError",
   );
@@ -47,10 +45,7 @@ export class TimeoutError extends kit.TimeoutError {
     super(`${what} within ${timeoutMs} ms.`, options);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(
-    TimeoutError,
-    "gossip.TimeoutError",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(TimeoutError, "gossip.TimeoutError");
 }
 
 /**
@@ -67,7 +62,7 @@ export class BusyError extends kit.BusyError {
     );
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(BusyError, "gossip.BusyError");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(BusyError, "gossip.BusyError");
 }
 
 /**
@@ -82,10 +77,7 @@ export class StoppedError extends kit.StoppedError {
     super("The node has stopped.", options);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(
-    StoppedError,
-    "gossip.StoppedError",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(StoppedError, "gossip.StoppedError");
 }
 
 /**
@@ -103,7 +95,7 @@ export class MessageTooLargeError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
     MessageTooLargeError,
     "gossip.MessageTooLargeError",
   );
@@ -122,7 +114,7 @@ export class MalformedMessageError extends Error {
     super(`Malformed message: ${what}.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
     MalformedMessageError,
     "gossip.MalformedMessageError",
   );
@@ -144,7 +136,7 @@ export class UndecodableValueError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
     UndecodableValueError,
     "gossip.UndecodableValueError",
   );
@@ -165,7 +157,7 @@ export class MapFullError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(MapFullError, "gossip.MapFullError");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(MapFullError, "gossip.MapFullError");
 }
 
 /**
@@ -187,8 +179,5 @@ export class AwayTooLongError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(
-    AwayTooLongError,
-    "gossip.AwayTooLongError",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(AwayTooLongError, "gossip.AwayTooLongError");
 }

@@ -1,5 +1,6 @@
+export { UnencodableMessageError } from "@coterie/node-kit/rpc";
 export { DiskError, DiskFullError, JournalCorruptError } from "@coterie/storage/errors";
-export { ChannelInUseError, UnencodableMessageError } from "@coterie/transport";
+export { ChannelInUseError } from "@coterie/transport";
 export { addressesOfSeed } from "#node/node/seeds/seed-addresses";
 export { fingerprint } from "./core/membership/fingerprint.ts";
 export { type MembershipSettings, type Preset, presets } from "./core/membership/settings.ts";

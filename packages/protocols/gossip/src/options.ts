@@ -1,5 +1,5 @@
-import { type Codec, isNodeId } from "@coterie/host";
-import { type Chosen, chooseOptions, type OptionRule, type OptionTable } from "@coterie/node-kit";
+import { type Chosen, chooseOptions, type OptionRule, type OptionTable } from "@coterie/options";
+import { type Codec, isNodeId } from "@coterie/ports";
 import type { MembershipSettings, Preset } from "./core/membership/settings.ts";
 import type { Peers } from "./core/peers.ts";
 import { OptionError } from "./errors.ts";

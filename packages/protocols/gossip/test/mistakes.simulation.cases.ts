@@ -1,5 +1,5 @@
 import { HashRing } from "@coterie/hashing";
-import { divertWarnings } from "@coterie/node-kit";
+import { divertWarnings } from "@coterie/options";
 import { jsonCodec, World } from "@coterie/simulation";
 import test from "ava";
 import {

@@ -1,5 +1,5 @@
 import { type ProtocolErrors, protocolErrors } from "@coterie/log-engine";
-import { shareClass } from "@coterie/node-kit";
+import { shareClass } from "@coterie/options";
 
 // The errors of a replicated log with a leader, with Paxos' codes.
 const errors: ProtocolErrors<"PAXOS"> = protocolErrors("PAXOS");

@@ -1,5 +1,5 @@
-import { isNodeId, type NodeId } from "@coterie/host";
-import { type Chosen, chooseOptions, type OptionTable } from "@coterie/node-kit";
+import { type Chosen, chooseOptions, type OptionTable } from "@coterie/options";
+import { isNodeId, type NodeId } from "@coterie/ports";
 import type { ConsensusGroupsOptions, ConsensusOptions } from "@coterie/replication";
 import { type ByteCodec, values } from "@coterie/state-machine";
 import { type Quorums, quorumsOf } from "./core/quorums.ts";

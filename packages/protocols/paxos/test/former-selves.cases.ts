@@ -1,7 +1,7 @@
-import { Configuration, EntryKind } from "@coterie/log-engine";
 import { testFormerSelves } from "@coterie/consensus-suites/test/former-selves";
 import { RunningCores, voters } from "@coterie/consensus-suites/test/running-cores";
 import { entry, tell } from "@coterie/consensus-suites/test/single-messages";
+import { Configuration, EntryKind } from "@coterie/log-engine";
 import test from "ava";
 import { PaxosCore } from "../src/core/log/paxos-core.ts";
 

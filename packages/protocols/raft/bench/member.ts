@@ -2,9 +2,9 @@
 // module that exports `createRaft`, or what takes its place, as `open`.
 import { type Answer, type Figures, load, type Order, serve, type Usage } from "@coterie/bench";
 import { createHost } from "@coterie/host";
+import { Proposal } from "@coterie/replication";
 import { bytes, type StateMachine } from "@coterie/state-machine";
 import { createRpc, type Method } from "@coterie/transport";
-import { Proposal } from "@coterie/replication";
 import type { createRaft, Raft } from "../src/index.ts";
 
 const { open } = (await import(process.argv[2]!)) as { readonly open: typeof createRaft };

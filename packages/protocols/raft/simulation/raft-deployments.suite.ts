@@ -1,5 +1,5 @@
-import type { Suite } from "@coterie/simulation";
 import { type BankMember, type Command, deploymentsSuite } from "@coterie/consensus-suites";
+import type { Suite } from "@coterie/simulation";
 import { tried } from "./raft.suite.ts";
 
 /** Raft with each kind of change to a state machine, and with mistaken ones. */

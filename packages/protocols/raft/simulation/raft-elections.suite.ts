@@ -1,5 +1,5 @@
-import type { RegisterCall, Suite } from "@coterie/simulation";
 import { electionsSuite, type RegistersMember } from "@coterie/consensus-suites";
+import type { RegisterCall, Suite } from "@coterie/simulation";
 import { tried } from "./raft.suite.ts";
 
 /** Raft with constant elections. */

@@ -1,8 +1,13 @@
+import {
+  type Call,
+  leaderInvariants,
+  type RegistersMember as Member,
+  small,
+} from "@coterie/consensus-suites";
 import type { NodeId } from "@coterie/host";
 import { type Command, Registers } from "@coterie/log-engine/contract";
 import type { Invariant, Suite } from "@coterie/simulation";
 import { createRaft, FirstMembersError, type RaftOptions } from "../src/index.ts";
-import { type Call, leaderInvariants, type RegistersMember as Member, small } from "@coterie/consensus-suites";
 import { suite as raft } from "./raft.suite.ts";
 
 type First = Pick<

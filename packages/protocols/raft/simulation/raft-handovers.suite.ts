@@ -1,5 +1,5 @@
-import type { Suite } from "@coterie/simulation";
 import { handoversSuite, type OperatedNode, type OperationCall } from "@coterie/consensus-suites";
+import type { Suite } from "@coterie/simulation";
 import { operated } from "./raft-histories.suite.ts";
 
 /** Raft with lease reads under load, while the leadership moves. */

@@ -1,6 +1,11 @@
+import {
+  historiesSuite,
+  type Operated,
+  type OperatedNode,
+  type OperationCall,
+} from "@coterie/consensus-suites";
 import type { Suite } from "@coterie/simulation";
 import { beginFrom, createRaft, createRaftGroups, recoverQuorum } from "../src/index.ts";
-import { historiesSuite, type Operated, type OperatedNode, type OperationCall } from "@coterie/consensus-suites";
 
 export const operated: Operated = {
   name: "raft",

@@ -1,5 +1,5 @@
-import type { Suite } from "@coterie/simulation";
 import { type Call, leaseSuite, type RegistersMember } from "@coterie/consensus-suites";
+import type { Suite } from "@coterie/simulation";
 import { tried } from "./raft.suite.ts";
 
 /** Raft with reads by leases. */

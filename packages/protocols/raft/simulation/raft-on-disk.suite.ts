@@ -1,7 +1,12 @@
+import {
+  type Call,
+  leaderInvariants,
+  type RegistersMember as Member,
+  small,
+} from "@coterie/consensus-suites";
 import { type Command, logSuite, Registers } from "@coterie/log-engine/contract";
 import type { Invariant, Suite } from "@coterie/simulation";
 import { createRaft } from "../src/index.ts";
-import { type Call, leaderInvariants, type RegistersMember as Member, small } from "@coterie/consensus-suites";
 import { suite as raft } from "./raft.suite.ts";
 import { RegistersOnDisk } from "./registers-on-disk.ts";
 

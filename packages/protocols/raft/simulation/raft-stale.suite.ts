@@ -1,5 +1,5 @@
+import { type Call, type RegistersMember as Member, meddled, workload } from "@coterie/consensus-suites";
 import type { RegisterCall, Suite, Workload } from "@coterie/simulation";
-import { type Call, meddled, type RegistersMember as Member, workload } from "@coterie/consensus-suites";
 import { suite as lease } from "./raft-lease.suite.ts";
 
 /** All calls use one register, so a read that is too stale misses a write. */

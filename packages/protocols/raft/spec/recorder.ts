@@ -1,10 +1,10 @@
 // Turns what the real cores do into the steps of group.pml. It only names the changes; the specification judges them.
 import type { NodeId } from "@coterie/host";
 import type { Member } from "@coterie/log-engine";
-import type { Step } from "@coterie/test-support/spin";
 import type { ConsensusProtocol, LeaderBody, LeaderMessage } from "@coterie/replication";
-import type { Body, State } from "../src/core/election.ts";
 import { groupIdOf, type HeldCharter, logIdOf } from "@coterie/replication/test/internals";
+import type { Step } from "@coterie/test-support/spin";
+import type { Body, State } from "../src/core/election.ts";
 import { RaftCore } from "../src/core/raft-core.ts";
 import * as errors from "../src/errors.ts";
 import { Message } from "../src/gen/raft.ts";

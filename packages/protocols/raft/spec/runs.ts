@@ -2,10 +2,10 @@
 import type { NodeId, Random } from "@coterie/host";
 import { type Command, Registers } from "@coterie/log-engine/contract";
 import { sleepUntil } from "@coterie/node-kit";
+import { openConsensus } from "@coterie/replication";
 import { World } from "@coterie/simulation";
 import type { Step } from "@coterie/test-support/spin";
 import { createRaft, FirstMembersError, type Raft, recoverQuorum } from "../src/index.ts";
-import { openConsensus } from "@coterie/replication";
 import { ids } from "./numbers.ts";
 import { Recorder } from "./recorder.ts";
 

@@ -1,5 +1,7 @@
-export { NewerDataError } from "@coterie/host";
 export { ChangedReplayError, StateCorruptError } from "@coterie/log-engine";
+export { NewerDataError } from "@coterie/node-kit";
+export type { GroupCopies } from "@coterie/replication";
+export type * from "@coterie/replication/types";
 export {
   AnswerForgottenError,
   NoJsonError,
@@ -10,7 +12,5 @@ export {
 } from "@coterie/state-machine";
 export { ChannelInUseError } from "@coterie/transport";
 export * from "./errors.ts";
-export type { GroupCopies } from "@coterie/replication";
 export * from "./node/raft.ts";
 export type { RaftGroupsOptions, RaftOptions } from "./options.ts";
-export type * from "@coterie/replication/types";

@@ -1,10 +1,10 @@
 import { setImmediate } from "node:timers/promises";
+import { rareSituations } from "@coterie/consensus-suites/test/search/member-walks";
 import { depth, isShort, slowUnless } from "@coterie/test-support";
 import { search } from "@coterie/test-support/search/search";
 import { walk } from "@coterie/test-support/search/walk";
 import test from "ava";
 import { cores, small, walks } from "./search/scopes.ts";
-import { rareSituations } from "@coterie/consensus-suites/test/search/member-walks";
 
 // A search blocks the event loop, so no other test runs beside it, and the loop turns before each.
 for (const [name, core] of Object.entries(cores)) {

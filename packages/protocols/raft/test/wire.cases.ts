@@ -1,8 +1,8 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Configuration, Entry, JournalRecord, SnapshotMessage, SnapshotMeta } from "@coterie/log-engine";
-import test from "ava";
 import { HardState } from "@coterie/replication";
+import test from "ava";
 import { Message } from "../src/gen/raft.ts";
 
 // Bytes as released versions have sent and stored them. Their encoding must never change,

@@ -36,7 +36,7 @@ import "./groups/founders.simulation.cases.ts";
 import "./groups/spreading.simulation.cases.ts";
 import "./folders/all-founders.simulation.cases.ts";
 import "./node/monitoring.simulation.cases.ts";
-import { operated } from "../simulation/raft-histories.suite.ts";
 import { testFolderWorlds } from "@coterie/consensus-suites/test/folder-worlds";
+import { operated } from "../simulation/raft-histories.suite.ts";
 
 testFolderWorlds(operated);

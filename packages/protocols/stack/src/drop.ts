@@ -1,4 +1,4 @@
-import type { NodeId, Wait } from "@coterie/host";
+import type { NodeId, Wait } from "@coterie/ports";
 import { MembershipError } from "./errors.ts";
 import type { Pieces } from "./pieces.ts";
 

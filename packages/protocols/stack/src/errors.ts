@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
-import { shareClass } from "@coterie/node-kit";
+import { shareClass } from "@coterie/options";
+import type { NodeId } from "@coterie/ports";
 
 /**
  * A part of the stack needs `group`, which has not begun, because the nodes in `missing` do not run it or do not answer.

@@ -1,6 +1,7 @@
 // What a process that is no member, such as an operator's command, can ask of a stack.
-import type { NodeId, Wait } from "@coterie/host";
-import type { Rpc } from "@coterie/transport";
+
+import type { Rpc } from "@coterie/node-kit/rpc";
+import type { NodeId, Wait } from "@coterie/ports";
 import { MembershipError } from "./errors.ts";
 import { methodsOf } from "./methods.ts";
 

@@ -1,4 +1,4 @@
-import type { Host } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
 import { openAtomicFile } from "@coterie/storage";
 
 export interface JsonFile<Value> {

@@ -1,5 +1,5 @@
-import type { Host } from "@coterie/host";
-import type { Rpc } from "@coterie/transport";
+import type { Host } from "@coterie/node-kit";
+import type { Rpc } from "@coterie/node-kit/rpc";
 import type { Methods } from "./methods.ts";
 
 /** What all pieces of a node's stack use to reach the other nodes. */

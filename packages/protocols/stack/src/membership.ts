@@ -1,6 +1,6 @@
 // Joining and removal. Both can be repeated after any failure.
-import { type NodeId, sleep, type Wait } from "@coterie/host";
-import { errorText } from "@coterie/node-kit";
+import { errorText, sleep } from "@coterie/node-kit";
+import type { NodeId, Wait } from "@coterie/ports";
 import { MembershipError, NotBegunError, wayOut } from "./errors.ts";
 import type { Hook, OpeningPart } from "./parts.ts";
 import type { Pieces } from "./pieces.ts";

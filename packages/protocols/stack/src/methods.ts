@@ -1,5 +1,6 @@
 // The calls between the nodes of a stack.
-import { jsonCodec, type Method } from "@coterie/transport";
+import type { Method } from "@coterie/node-kit/rpc";
+import { jsonCodec } from "@coterie/node-kit/wire";
 import type { Facts, Proposal, Standing } from "./groups/records.ts";
 import type { Copy } from "./roster/copy.ts";
 

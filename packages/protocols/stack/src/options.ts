@@ -1,6 +1,6 @@
-import { isNodeId, type NodeId, OptionError } from "@coterie/host";
-import { chooseOptions, type OptionTable } from "@coterie/node-kit";
-import type { Rpc } from "@coterie/transport";
+import type { Rpc } from "@coterie/node-kit/rpc";
+import { chooseOptions, OptionError, type OptionTable } from "@coterie/options";
+import { isNodeId, type NodeId } from "@coterie/ports";
 import type { Part } from "./parts.ts";
 
 /** Options of `createStack`. `Parts` has what the function of each part returns. */

@@ -1,5 +1,6 @@
-import { type NodeId, OptionError, type Wait } from "@coterie/host";
 import { errorText, fieldsOfError, within } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
+import type { NodeId, Wait } from "@coterie/ports";
 import { MembershipError } from "./errors.ts";
 import type { Founders, Founding } from "./groups/founding.ts";
 import type { OldData } from "./groups/old-data.ts";

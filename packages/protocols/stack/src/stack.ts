@@ -1,5 +1,6 @@
-import { type Closable, type Host, type NodeId, OptionError, StoppedError, type Wait } from "@coterie/host";
-import { closable, refuseUnknown, requireHost } from "@coterie/node-kit";
+import { type Closable, closable, type Host, requireHost, StoppedError } from "@coterie/node-kit";
+import { OptionError, refuseUnknown } from "@coterie/options";
+import type { NodeId, Wait } from "@coterie/ports";
 import { drop } from "./drop.ts";
 import { MembershipError, NotBegunError } from "./errors.ts";
 import { Census } from "./groups/census.ts";

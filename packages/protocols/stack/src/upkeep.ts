@@ -1,5 +1,6 @@
 // What a node does in the background. An idle node sends one digest to one peer in each round.
-import { type NodeId, sleep } from "@coterie/host";
+import { sleep } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import { crc32 } from "@coterie/storage";
 import { quickCall } from "./methods.ts";
 import type { Pieces } from "./pieces.ts";

@@ -1,5 +1,5 @@
-export { NewerDataError } from "@coterie/host";
 export { ChangedReplayError, StateCorruptError } from "@coterie/log-engine";
+export { NewerDataError } from "@coterie/node-kit";
 export type * from "@coterie/replication/types";
 export {
   AnswerForgottenError,

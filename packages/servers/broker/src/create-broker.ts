@@ -1,6 +1,5 @@
 import { tmpdir } from "node:os";
-import type { Closable, Host } from "@coterie/host";
-import { closable, requireHost } from "@coterie/node-kit";
+import { type Closable, closable, type Host, requireHost } from "@coterie/node-kit";
 import { admit } from "./amqp091/connection.ts";
 import type { BrokerHandle } from "./node/broker.ts";
 import { Server } from "./node/server.ts";

@@ -1,5 +1,4 @@
-import { OptionError } from "@coterie/host";
-import { shareClass } from "@coterie/node-kit";
+import { OptionError, shareClass } from "@coterie/options";
 
 /** `conflict`: the request does not fit the present state, or a limit. */
 export type RefusalReason = "invalid" | "not-found" | "access-refused" | "conflict";

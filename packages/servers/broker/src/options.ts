@@ -1,8 +1,8 @@
-import type { NodeId } from "@coterie/host";
 import type { ReplicatedLog } from "@coterie/log-engine";
-import { type Chosen, chooseOptions, type OptionTable } from "@coterie/node-kit";
-import type { ListenerTls } from "@coterie/service-kit/internal/node";
+import { type Chosen, chooseOptions, type OptionTable } from "@coterie/options";
+import type { NodeId } from "@coterie/ports";
 import type * as kit from "@coterie/service-kit/internal";
+import type { ListenerTls } from "@coterie/service-kit/internal/node";
 import type { Entry } from "./core/entries.ts";
 import { BrokerOptionError } from "./errors.ts";
 import type { Format } from "./node/conversion/formats.ts";

@@ -1,4 +1,5 @@
-import { type Cancel, sleep } from "@coterie/host";
+import { sleep } from "@coterie/node-kit";
+import type { Cancel } from "@coterie/ports";
 import type { Backend } from "./service/backend.ts";
 
 const retryMs = 200;

@@ -1,5 +1,5 @@
 import type { BinaryReader } from "@bufbuild/protobuf/wire";
-import type { Clock } from "@coterie/host";
+import type { Clock } from "@coterie/ports";
 import type { Admission } from "./admission.ts";
 import { EtcdError } from "./errors.ts";
 import * as errors from "./etcd-errors.ts";

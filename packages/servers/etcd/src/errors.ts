@@ -1,4 +1,4 @@
-import { shareClass } from "@coterie/node-kit";
+import { shareClass } from "@coterie/options";
 
 /** An error that is sent to a client. It has the same text as in etcd, because clients compare the text. */
 export class EtcdError extends Error {

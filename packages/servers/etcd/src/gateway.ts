@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { parseExactJson } from "@coterie/node-kit";
 import { isFromPage, readBody } from "@coterie/node-kit/web-server";
+import { parseExactJson } from "@coterie/options";
 import { decodeBody } from "@coterie/service-kit/internal/http-api";
 import type { Calls, ServerCall } from "./calls.ts";
 import { type StatusName, statusNames } from "./grpc/status.ts";

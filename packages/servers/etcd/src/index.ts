@@ -1,4 +1,4 @@
-export type { Closable } from "@coterie/host";
+export type { Closable } from "@coterie/node-kit";
 export { EtcdOptionError } from "./errors.ts";
 export type { CompactionOptions, EtcdOptions, ListenerOptions, TlsOptions } from "./options.ts";
 export { type EtcdServer, serveEtcd } from "./server.ts";

@@ -1,4 +1,5 @@
-import { type Clock, sleep } from "@coterie/host";
+import { sleep } from "@coterie/node-kit";
+import type { Clock } from "@coterie/ports";
 import * as errors from "./etcd-errors.ts";
 
 /** etcd's default election timeout. */

@@ -1,4 +1,4 @@
-import type { OptionTable } from "@coterie/node-kit";
+import type { OptionTable } from "@coterie/options";
 import type { ListenerTls } from "@coterie/service-kit/internal/node";
 
 /** Certificate and private key for TLS, each in PEM. */

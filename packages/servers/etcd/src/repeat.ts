@@ -1,4 +1,4 @@
-import type { Clock } from "@coterie/host";
+import type { Clock } from "@coterie/ports";
 
 /** Calls `act` repeatedly, with a pause of `ms` before each call. A call that fails is not reported: the next one follows. */
 export function repeat(clock: Clock, ms: number, act: () => unknown): Disposable {

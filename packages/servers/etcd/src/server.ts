@@ -1,7 +1,7 @@
 import type { RequestListener } from "node:http";
 import { networkInterfaces } from "node:os";
-import type { Closable, Host } from "@coterie/host";
-import { chooseOptions, closable, requireHost } from "@coterie/node-kit";
+import { type Closable, closable, type Host, requireHost } from "@coterie/node-kit";
+import { chooseOptions } from "@coterie/options";
 import { ListenerCertificates } from "@coterie/service-kit/internal/node";
 import type { Store } from "@coterie/store";
 import { addAuth } from "./access/auth.ts";

@@ -1,4 +1,4 @@
-export type { Closable } from "@coterie/host";
+export type { Closable } from "@coterie/node-kit";
 export { ZooKeeperImportError, ZooKeeperOptionError } from "./errors.ts";
 export type { Imported, ImportOptions } from "./import/import-tree.ts";
 export { createZooKeeper } from "./node/create-zookeeper.ts";

@@ -1,6 +1,7 @@
-import type { Host, NodeId } from "@coterie/host";
 import type { FollowedLog, LogOptions } from "@coterie/log-engine";
-import { type Chosen, chooseOptions, type OptionTable } from "@coterie/node-kit";
+import type { Host } from "@coterie/node-kit";
+import { type Chosen, chooseOptions, type OptionTable } from "@coterie/options";
+import type { NodeId } from "@coterie/ports";
 import type { ListenerTls } from "@coterie/service-kit/internal/node";
 import type { StateMachine } from "@coterie/state-machine";
 import type { Command, Result } from "./core/commands.ts";

@@ -1,4 +1,4 @@
-import { StoppedError } from "@coterie/host";
+import { StoppedError } from "@coterie/node-kit";
 import { type Definitions, drainObjects, type Objects } from "@coterie/objects";
 import type { Store } from "@coterie/store";
 import type { StoreNode } from "@coterie/store/internal";

@@ -1,6 +1,5 @@
-import { withoutContext } from "@coterie/host";
-import { printable } from "@coterie/host/internal";
-import type { Log } from "@coterie/node-kit";
+import { type Log, withoutContext } from "@coterie/node-kit";
+import { printable } from "@coterie/options/internal";
 import type { ClientOptions } from "./client/connect.ts";
 import type { ReportingOptions, VotingOptions } from "./options.ts";
 import type { ServicesOptions } from "./services/options.ts";

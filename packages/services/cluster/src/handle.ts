@@ -1,9 +1,10 @@
 // What the handles of a node and of a client have in common.
-import { drainMs } from "@coterie/service-kit/internal/remote";
+
 import type { CoordinationNode } from "@coterie/coordination/internal";
-import { type Clock, type Host, TimeoutError, type Wait } from "@coterie/host";
-import { Deadline, errorText } from "@coterie/node-kit";
+import { Deadline, errorText, type Host, TimeoutError } from "@coterie/node-kit";
+import type { Clock, Wait } from "@coterie/ports";
 import type { BaseQueues } from "@coterie/queue/internal";
+import { drainMs } from "@coterie/service-kit/internal/remote";
 import type { TasksHandle } from "@coterie/tasks";
 import type { ClusterHandle, ClusterServices } from "./cluster.ts";
 import type { ClusterObjects } from "./cluster-objects.ts";

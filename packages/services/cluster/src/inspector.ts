@@ -1,7 +1,7 @@
-import type { Link } from "@coterie/service-kit/internal/remote";
-import type { NodeId, Wait } from "@coterie/host";
 import type { Views } from "@coterie/objects/internal/remote";
+import type { NodeId, Wait } from "@coterie/ports";
 import type { ListedProblem } from "@coterie/service-kit/internal/node";
+import type { Link } from "@coterie/service-kit/internal/remote";
 
 /** One connection of a client. */
 export interface ClientView {

@@ -1,4 +1,4 @@
-import type { NodeId, Wait } from "@coterie/host";
+import type { NodeId, Wait } from "@coterie/ports";
 
 /** An hour has steps of a minute, a day steps of 5 minutes, and a week steps of 30 minutes. */
 export type MetricsPeriod = "hour" | "day" | "week";

@@ -1,5 +1,6 @@
-import { checkMiddleware } from "@coterie/host/internal";
-import { checkNode, openLog, refuseUnknown, warnOfSetting } from "@coterie/node-kit";
+import { checkNode, openLog } from "@coterie/node-kit";
+import { checkMiddleware } from "@coterie/node-kit/internal";
+import { refuseUnknown, warnOfSetting } from "@coterie/options";
 import { connectTo, urlsOf } from "./client/connect.ts";
 import type { ClusterHandle } from "./cluster.ts";
 import { type ClusterOptions, informing, optionNames } from "./cluster-options.ts";

@@ -1,6 +1,6 @@
-import type { NodeId } from "@coterie/host";
-import { parseSize } from "@coterie/host/internal";
-import type { OptionTable } from "@coterie/node-kit";
+import type { OptionTable } from "@coterie/options";
+import { parseSize } from "@coterie/options/internal";
+import type { NodeId } from "@coterie/ports";
 import type { ShardCounts } from "./core/shard-nodes.ts";
 import { ClusterOptionError } from "./errors.ts";
 

@@ -1,5 +1,5 @@
-import { systemClock } from "@coterie/host";
-import { errorText, refuseUnknown, warnOfSetting, withTimeLimit } from "@coterie/node-kit";
+import { errorText, systemClock, withTimeLimit } from "@coterie/node-kit";
+import { refuseUnknown, warnOfSetting } from "@coterie/options";
 import type { GroupsRecoveryReport } from "@coterie/raft";
 import { inStoppedNode } from "@coterie/service-kit/internal/node";
 import { Archive } from "./backup/format/archive.ts";

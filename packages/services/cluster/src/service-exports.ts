@@ -1,7 +1,6 @@
 // What a program needs to use the services, so that it installs one package. `@coterie/cluster` and `@coterie/client` both
 // export this. If two services have the same name for a type, the name here begins with the service's.
 
-export { AccessDeniedError, ClusterChangedError, UnsupportedError } from "@coterie/service-kit/internal/remote";
 export {
   ConflictError,
   type Coordination,
@@ -21,17 +20,9 @@ export {
   StaleTokenError,
   WatchBehindError,
 } from "@coterie/coordination";
-export {
-  BusyError,
-  type LogFields,
-  type Logger,
-  OptionError,
-  StoppedError,
-  TimeoutError,
-  type Wait,
-} from "@coterie/host";
-export type { HandlerCall, Middleware } from "@coterie/host/internal";
 export { CommandTooLargeError } from "@coterie/log-engine";
+export { BusyError, type LogFields, type Logger, StoppedError, TimeoutError } from "@coterie/node-kit";
+export type { HandlerCall, Middleware } from "@coterie/node-kit/internal";
 export {
   type Broadcast,
   BroadcastsLostError,
@@ -84,6 +75,8 @@ export {
   type WorkflowStep,
   WorkflowUsageError,
 } from "@coterie/objects/workflows";
+export { OptionError } from "@coterie/options";
+export type { Wait } from "@coterie/ports";
 export {
   type ConcurrencyLimit,
   type Consumer,
@@ -109,6 +102,11 @@ export {
   type StreamEvent,
   type StreamStatus,
 } from "@coterie/service-kit/internal";
+export {
+  AccessDeniedError,
+  ClusterChangedError,
+  UnsupportedError,
+} from "@coterie/service-kit/internal/remote";
 export {
   type Change as StoreChange,
   CompactedError,

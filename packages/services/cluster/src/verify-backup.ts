@@ -1,8 +1,9 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { systemClock, type Wait } from "@coterie/host";
-import { checkNode, errorText, refuseUnknown, withTimeLimit } from "@coterie/node-kit";
+import { checkNode, errorText, systemClock, withTimeLimit } from "@coterie/node-kit";
+import { refuseUnknown } from "@coterie/options";
+import type { Wait } from "@coterie/ports";
 import { SnapshotFormatError } from "@coterie/state-machine";
 import { Archive, type ArchiveSettings, BucketError, foreignSegment } from "./backup/format/archive.ts";
 import { checkBackup } from "./backup/format/backup-file.ts";

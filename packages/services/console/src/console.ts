@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
-import type { Clock } from "@coterie/host";
 import { errorText, withTimeLimit } from "@coterie/node-kit";
 import { FOREIGN_ORIGIN } from "@coterie/node-kit/web-server";
+import type { Clock } from "@coterie/ports";
 import {
   type Access,
   type ConsoleRequest,

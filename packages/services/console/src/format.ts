@@ -1,6 +1,12 @@
 import { durationText } from "@coterie/service-kit/internal/node";
 
-export { counted, distanceText, durationText, numberText, shortened } from "@coterie/service-kit/internal/node";
+export {
+  counted,
+  distanceText,
+  durationText,
+  numberText,
+  shortened,
+} from "@coterie/service-kit/internal/node";
 
 /** The number in a text like `12` or `#12`. */
 export function numberIn(text: string): number | undefined {

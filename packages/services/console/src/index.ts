@@ -1,7 +1,7 @@
 // biome-ignore lint/suspicious/noTsIgnore: whether the import fails depends on what the user has installed
 /** @ts-ignore The cluster is an optional peer. Only this form of comment is kept in the declaration file. */
 import type { ClusterHandle } from "@coterie/cluster";
-import { systemClock } from "@coterie/host";
+import { systemClock } from "@coterie/node-kit";
 import { withApi } from "./api/with-api.ts";
 import { Pages, type Subject } from "./console.ts";
 import type { ConsoleCluster } from "./console-cluster.ts";

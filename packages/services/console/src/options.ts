@@ -1,5 +1,5 @@
 import type { IncomingMessage } from "node:http";
-import { refuseUnknown } from "@coterie/node-kit";
+import { refuseUnknown } from "@coterie/options";
 import type { Access } from "./access.ts";
 import type { ActionRecord } from "./actions/action-log.ts";
 import { ConsoleOptionError } from "./errors.ts";

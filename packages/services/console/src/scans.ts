@@ -1,5 +1,5 @@
-import { type Clock, sleep } from "@coterie/host";
-import { endsWithin } from "@coterie/node-kit";
+import { endsWithin, sleep } from "@coterie/node-kit";
+import type { Clock } from "@coterie/ports";
 
 /** Looks through a long list in short steps. After each step, it yields what it has found so far. */
 export type Scan<Found> = AsyncGenerator<Found, Found>;

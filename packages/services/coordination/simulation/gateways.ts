@@ -1,7 +1,7 @@
-import type { Link } from "@coterie/service-kit/internal/remote";
-import { type Access, Gateway } from "@coterie/service-kit/internal/gateway";
-import { serveSimulated, simulatedLink } from "@coterie/service-kit/internal/testing";
 import type { Host, NodeId } from "@coterie/host";
+import { type Access, Gateway } from "@coterie/service-kit/internal/gateway";
+import type { Link } from "@coterie/service-kit/internal/remote";
+import { serveSimulated, simulatedLink } from "@coterie/service-kit/internal/testing";
 import type { Coordination } from "../src/index.ts";
 import { coordinationMethods } from "../src/remote.ts";
 

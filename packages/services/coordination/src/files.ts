@@ -1,5 +1,5 @@
-import type { Wait } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
+import type { Wait } from "@coterie/ports";
 import type { File } from "./core/machine.ts";
 import type { Change, Content } from "./core/state.ts";
 import type { Page } from "./core/tree.ts";

@@ -1,4 +1,4 @@
-import { OptionError } from "@coterie/host";
+import { OptionError } from "@coterie/options";
 import { StaleTokenError } from "./errors.ts";
 
 /** Protects a resource: admits only the latest holder of its lock. */

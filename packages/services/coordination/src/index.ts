@@ -1,4 +1,4 @@
-export type { Closable } from "@coterie/host";
+export type { Closable } from "@coterie/node-kit";
 export type { File, FileAcl } from "./core/machine.ts";
 export type { LockInfo, LocksPage, SessionInfo, SessionsPage } from "./core/overview.ts";
 export type { Acl, Change, Content } from "./core/state.ts";

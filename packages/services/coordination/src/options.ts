@@ -1,6 +1,7 @@
-import { type NodeId, OptionError, type Wait } from "@coterie/host";
 import type { FollowedLog } from "@coterie/log-engine";
-import { type Chosen, isBytes, type OptionTable, refuseUnknown } from "@coterie/node-kit";
+import { isBytes } from "@coterie/node-kit";
+import { type Chosen, OptionError, type OptionTable, refuseUnknown } from "@coterie/options";
+import type { NodeId, Wait } from "@coterie/ports";
 import type * as kit from "@coterie/service-kit/internal";
 import { limits } from "./core/limits.ts";
 import type { Answer, Command, Query, Result } from "./core/machine.ts";

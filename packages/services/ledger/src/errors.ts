@@ -1,11 +1,5 @@
-import {
-  BusyError,
-  type FailureOptions,
-  OptionError,
-  StoppedError,
-  shareClass,
-  TimeoutError,
-} from "@coterie/node-kit";
+import { BusyError, type FailureOptions, StoppedError, TimeoutError } from "@coterie/node-kit";
+import { OptionError, shareClass } from "@coterie/options";
 
 /** Errors quote invalid values, and a secret key that was passed in the wrong place must not reach a log file. */
 const withoutSecrets = (message: string): string =>

@@ -1,7 +1,9 @@
 // biome-ignore lint/suspicious/noTsIgnore: the comment must not fail where the package is installed.
 /** @ts-ignore: the ledger does not install this package. It comes with the log of a shared ledger. */
 import type { LogOptions, ReplicatedLog } from "@coterie/log-engine";
-import type { Host, NodeId, OptionTable } from "@coterie/node-kit";
+import type { Host } from "@coterie/node-kit";
+import type { OptionTable } from "@coterie/options";
+import type { NodeId } from "@coterie/ports";
 import { isKeyName, type SecretKey, type VerifierKey } from "./core/signatures/keys.ts";
 
 /** A witness's reply: the status and body of the HTTP response that C2SP's `tlog-witness` defines. */

@@ -1,10 +1,10 @@
 // Where the objects of a process get their store and their messages.
 
-import type { Link } from "@coterie/service-kit/internal/remote";
-import { Gateway } from "@coterie/service-kit/internal/gateway";
-import { serveSimulated, simulatedLink } from "@coterie/service-kit/internal/testing";
 import { type Host, type NodeId, withHost } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
+import { Gateway } from "@coterie/service-kit/internal/gateway";
+import type { Link } from "@coterie/service-kit/internal/remote";
+import { serveSimulated, simulatedLink } from "@coterie/service-kit/internal/testing";
 import { createStore, type Store } from "@coterie/store";
 import { remoteStore, storeMethods } from "@coterie/store/internal/remote";
 import type { KeyRange } from "../src/core/keys.ts";

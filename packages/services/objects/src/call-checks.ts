@@ -1,6 +1,7 @@
 // The checks of what an application passes to calls.
-import type { Wait } from "@coterie/host";
-import { refuseUnknown } from "@coterie/node-kit";
+
+import { refuseUnknown } from "@coterie/options";
+import type { Wait } from "@coterie/ports";
 import { idLengthMax, pageMax } from "./core/limits.ts";
 import type { CallOptions } from "./definition.ts";
 import { ObjectOptionError } from "./errors.ts";

@@ -1,6 +1,6 @@
 // The public types. They are in one file because definitions, methods and `Objects` refer to each other.
-import type { Host, Storable, Wait } from "@coterie/host";
-import type { NoFaults } from "@coterie/node-kit";
+import type { Host, NoFaults, Storable } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
 import type { Store } from "@coterie/store";
 
 // biome-ignore lint/suspicious/noExplicitAny: definitions differ in their types, which are inferred where they are used.

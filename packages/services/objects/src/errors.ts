@@ -1,5 +1,4 @@
-import { OptionError } from "@coterie/host";
-import { shareClass } from "@coterie/node-kit";
+import { OptionError, shareClass } from "@coterie/options";
 
 /**
  * A definition, an option, a name or an argument is invalid.

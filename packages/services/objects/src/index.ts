@@ -1,4 +1,4 @@
-export type { Closable } from "@coterie/host";
+export type { Closable } from "@coterie/node-kit";
 export { historyId } from "@coterie/store";
 export * from "./definition.ts";
 export * from "./errors.ts";

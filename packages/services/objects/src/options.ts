@@ -1,4 +1,4 @@
-import type { OptionTable } from "@coterie/node-kit";
+import type { OptionTable } from "@coterie/options";
 
 export interface ObjectsOptions {
   /** Whether this process runs its share of the objects. With `false`, it only calls objects and starts workflows. */

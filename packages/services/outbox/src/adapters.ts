@@ -1,5 +1,5 @@
 // The transactions of database libraries. The types are structural, so this package depends on none of the libraries.
-import { OptionError } from "@coterie/host";
+import { OptionError } from "@coterie/options";
 
 /** An open transaction of any database library. Pass it to `add` and `put` in place of the driver's client. */
 export interface TransactionAdapter<Result = PromiseLike<unknown>> {

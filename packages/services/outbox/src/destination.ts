@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
-import { type Clock, OptionError, type Wait } from "@coterie/host";
 import { isError } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
+import type { Clock, Wait } from "@coterie/ports";
 import type { PutOptions, QueueOptions, Queues } from "@coterie/queue";
 import { continuing, keyedBy, rawInput } from "@coterie/service-kit/internal";
 import { bodyOf, type Row } from "./table.ts";

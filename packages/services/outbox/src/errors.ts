@@ -1,4 +1,4 @@
-import { shareClass } from "@coterie/node-kit";
+import { shareClass } from "@coterie/options";
 
 /**
  * The relay could not confirm that a row was put into its queue. The row is still in the table.

@@ -1,5 +1,5 @@
-import { OptionError } from "@coterie/host";
-import { isDate, type OptionTable, refuseUnknown } from "@coterie/node-kit";
+import { isDate } from "@coterie/node-kit";
+import { OptionError, type OptionTable, refuseUnknown } from "@coterie/options";
 import { checkTags } from "@coterie/service-kit/internal";
 
 export interface OutboxOptions {

@@ -1,5 +1,5 @@
-import { type Host, OptionError } from "@coterie/host";
-import { chooseOptions, emitWarning } from "@coterie/node-kit";
+import type { Host } from "@coterie/node-kit";
+import { chooseOptions, emitWarning, OptionError } from "@coterie/options";
 import {
   activeTracer,
   parseInput,

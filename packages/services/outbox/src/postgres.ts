@@ -1,5 +1,4 @@
-import { OptionError } from "@coterie/host";
-import { chooseOptions } from "@coterie/node-kit";
+import { chooseOptions, OptionError } from "@coterie/options";
 import { isAdapter, type TransactionAdapter } from "./adapters.ts";
 import type { Database, Dialect, Rows, Statement } from "./database.ts";
 import { addBlockedIndex } from "./legacy/failed-rows.ts";

@@ -1,6 +1,14 @@
-import { type Host, OptionError, StoppedError, TimeoutError, type Wait, withoutContext } from "@coterie/host";
-import { hookOf, type Poller } from "@coterie/host/internal";
-import { type Chosen, chooseOptions, endsWithin, guarded } from "@coterie/node-kit";
+import {
+  endsWithin,
+  guarded,
+  type Host,
+  StoppedError,
+  TimeoutError,
+  withoutContext,
+} from "@coterie/node-kit";
+import { hookOf, type Poller } from "@coterie/node-kit/internal";
+import { type Chosen, chooseOptions, OptionError } from "@coterie/options";
+import type { Wait } from "@coterie/ports";
 import { ChangeWaiter } from "@coterie/service-kit/internal";
 import { Destination, isUnreachable, type Services } from "./destination.ts";
 import { OutboxDeliveryError, OutboxDuplicateError } from "./errors.ts";

@@ -1,5 +1,5 @@
-import { OptionError, sleep, systemClock } from "@coterie/host";
-import { chooseOptions, isSqliteLocked, retryWhileSqliteIsLocked } from "@coterie/node-kit";
+import { isSqliteLocked, retryWhileSqliteIsLocked, sleep, systemClock } from "@coterie/node-kit";
+import { chooseOptions, OptionError } from "@coterie/options";
 import { isAdapter, type TransactionAdapter } from "./adapters.ts";
 import type { Database, Dialect, Rows } from "./database.ts";
 import { addBlockedIndex } from "./legacy/failed-rows.ts";

@@ -1,6 +1,6 @@
+import type { Host, NodeId } from "@coterie/host";
 import { type Access, Gateway } from "@coterie/service-kit/internal/gateway";
 import { serveSimulated, simulatedLink } from "@coterie/service-kit/internal/testing";
-import type { Host, NodeId } from "@coterie/host";
 import type { Queues } from "../src/index.ts";
 import {
   type QueuesMethodsOptions,

@@ -1,4 +1,4 @@
-import { shareClass } from "@coterie/node-kit";
+import { shareClass } from "@coterie/options";
 import type { Refusal, Result } from "./core/commands.ts";
 import { capitalized, type Noun } from "./node/nouns.ts";
 

@@ -1,6 +1,7 @@
-import { type Host, type NodeId, OptionError, type Wait } from "@coterie/host";
 import type { FollowedLog, ReadOptions } from "@coterie/log-engine";
-import { chooseOptions, isDate, isError, type OptionTable, refuseUnknown } from "@coterie/node-kit";
+import { type Host, isDate, isError } from "@coterie/node-kit";
+import { chooseOptions, OptionError, type OptionTable, refuseUnknown } from "@coterie/options";
+import type { NodeId, Wait } from "@coterie/ports";
 import type * as kit from "@coterie/service-kit/internal";
 import { checkTags } from "@coterie/service-kit/internal";
 import type { Answer, Command, Query, Result } from "./core/commands.ts";

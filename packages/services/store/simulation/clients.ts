@@ -1,6 +1,6 @@
+import { type Host, type NodeId, sleep } from "@coterie/host";
 import { Gateway } from "@coterie/service-kit/internal/gateway";
 import { serveSimulated, simulatedLink } from "@coterie/service-kit/internal/testing";
-import { type Host, type NodeId, sleep } from "@coterie/host";
 import type { Invariant, Settings, Suite } from "@coterie/simulation";
 import type { StoreNode } from "../src/node/store-node.ts";
 import { remoteStore, storeMethods } from "../src/remote.ts";

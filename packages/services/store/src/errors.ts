@@ -1,4 +1,5 @@
 import * as kit from "@coterie/node-kit";
+import { shareClass } from "@coterie/options";
 import type { Done, Refusal } from "./core/commands.ts";
 
 /**
@@ -9,7 +10,7 @@ import type { Done, Refusal } from "./core/commands.ts";
 export class StoreOptionError extends kit.OptionError {
   override readonly code = "STORE_OPTION";
   override readonly name = "StoreOptionError";
-  static override readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
     StoreOptionError,
     "store.StoreOptionError",
   );
@@ -34,7 +35,7 @@ export class CompactedError extends Error {
     this.compacted = compacted;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(CompactedError, "store.CompactedError");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(CompactedError, "store.CompactedError");
 }
 
 /**
@@ -52,7 +53,7 @@ export class FutureRevisionError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
     FutureRevisionError,
     "store.FutureRevisionError",
   );
@@ -72,7 +73,7 @@ export class LeaseLostError extends Error {
     super(`Lease ${lease} has ended, and its keys are deleted. Create a new lease, and put the keys again.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(LeaseLostError, "store.LeaseLostError");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(LeaseLostError, "store.LeaseLostError");
 }
 
 /**
@@ -99,7 +100,7 @@ export class StoreValueError extends Error {
     this.revision = revision;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(StoreValueError, "store.StoreValueError");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(StoreValueError, "store.StoreValueError");
 }
 
 /**
@@ -112,7 +113,7 @@ export class StoreLimitError extends Error {
   readonly code = "STORE_LIMIT";
   override readonly name = "StoreLimitError";
   readonly mayCommit = false;
-  static readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(StoreLimitError, "store.StoreLimitError");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(StoreLimitError, "store.StoreLimitError");
 }
 
 /**
@@ -131,10 +132,7 @@ export class StoreCorruptError extends Error {
     this.path = path;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(
-    StoreCorruptError,
-    "store.StoreCorruptError",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(StoreCorruptError, "store.StoreCorruptError");
 }
 
 const fullText = "The store is full";

@@ -1,7 +1,8 @@
 // The low-level API for packages that serve a store through another protocol, such as @coterie/etcd.
-import { ifAvailable } from "@coterie/service-kit/internal/disk";
-import type { Wait } from "@coterie/host";
+
+import type { Wait } from "@coterie/ports";
 import type { ChangeWaiter } from "@coterie/service-kit/internal";
+import { ifAvailable } from "@coterie/service-kit/internal/disk";
 import type { Command, Result, ServerCommand } from "./core/commands.ts";
 import type { KeyRange } from "./core/key-range.ts";
 import type { KeyspaceSnapshot } from "./core/keyspace/versions.ts";

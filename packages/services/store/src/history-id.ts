@@ -1,6 +1,6 @@
+import { asRunningWork, type Host } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
 import { publicMarkOf } from "@coterie/service-kit/internal/remote";
-import type { Host, Wait } from "@coterie/host";
-import { asRunningWork } from "@coterie/node-kit";
 import { StoreOptionError } from "./errors.ts";
 import { given } from "./options.ts";
 import type { Store } from "./store.ts";

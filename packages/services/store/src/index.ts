@@ -1,4 +1,4 @@
-export type { Closable } from "@coterie/host";
+export type { Closable } from "@coterie/node-kit";
 export type { Data, Keys } from "./bytes.ts";
 export type { Relation } from "./core/commands.ts";
 export { Entry } from "./entry.ts";

@@ -1,4 +1,4 @@
-import { refuseUnknown } from "@coterie/node-kit";
+import { refuseUnknown } from "@coterie/options";
 import { StoreOptionError } from "./errors.ts";
 
 const wait: readonly string[] = ["timeoutMs", "signal"];

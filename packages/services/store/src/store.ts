@@ -1,5 +1,5 @@
-import type { Wait } from "@coterie/host";
 import type { LogStatus, ReadOptions } from "@coterie/log-engine";
+import type { Wait } from "@coterie/ports";
 import type { Data, Keys } from "./bytes.ts";
 import type { Entry } from "./entry.ts";
 import type { PutOptions, Step, Txn, TxnResult } from "./transaction.ts";

@@ -1,4 +1,4 @@
-import { refuseUnknown } from "@coterie/node-kit";
+import { refuseUnknown } from "@coterie/options";
 import { bytesOf, type Data, type Keys, keyOf, rangeOf } from "./bytes.ts";
 import type { Answer, Comparison, Operation, Relation, Transaction } from "./core/commands.ts";
 import { contains, isOneKey } from "./core/key-range.ts";

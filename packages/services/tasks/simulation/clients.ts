@@ -1,9 +1,9 @@
-import type { Link } from "@coterie/service-kit/internal/remote";
-import { type Access, Gateway } from "@coterie/service-kit/internal/gateway";
-import { serveSimulated, simulatedLink } from "@coterie/service-kit/internal/testing";
 import type { Host, NodeId } from "@coterie/host";
 import type { Queues } from "@coterie/queue";
 import { queuesMethods, remoteQueues } from "@coterie/queue/internal/remote";
+import { type Access, Gateway } from "@coterie/service-kit/internal/gateway";
+import type { Link } from "@coterie/service-kit/internal/remote";
+import { serveSimulated, simulatedLink } from "@coterie/service-kit/internal/testing";
 import type { TasksHandle } from "../src/index.ts";
 import { type RemoteTasksParts, remoteTasks, Scheduler, tasksMethods } from "../src/remote.ts";
 

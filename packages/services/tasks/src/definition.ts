@@ -1,5 +1,6 @@
-import { OptionError, type Storable, type Wait } from "@coterie/host";
-import type { NoFaults } from "@coterie/node-kit";
+import type { NoFaults, Storable } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
+import type { Wait } from "@coterie/ports";
 import type { PutOptions, QueueOptions } from "@coterie/queue";
 import { isStandardSchema, parseInput, type StandardSchema } from "@coterie/service-kit/internal";
 import { knownOptions } from "./known-options.ts";

@@ -1,5 +1,5 @@
-import { TimeoutError } from "@coterie/host";
-import { type ErrorInfo, rebuildError, shareClass } from "@coterie/node-kit";
+import { type ErrorInfo, rebuildError, TimeoutError } from "@coterie/node-kit";
+import { shareClass } from "@coterie/options";
 import type { MessageOutcome } from "@coterie/queue/internal";
 
 /** What is known about a job without an output. */

@@ -1,5 +1,5 @@
-import { OptionError, type Wait } from "@coterie/host";
-import { refuseUnknown } from "@coterie/node-kit";
+import { OptionError, refuseUnknown } from "@coterie/options";
+import type { Wait } from "@coterie/ports";
 import type { PutOptions, QueueOptions } from "@coterie/queue";
 import type { TaskWorkOptions } from "./options.ts";
 

@@ -1,5 +1,5 @@
-import type { Host } from "@coterie/host";
-import { chooseOptions } from "@coterie/node-kit";
+import type { Host } from "@coterie/node-kit";
+import { chooseOptions } from "@coterie/options";
 import type { Queues } from "@coterie/queue";
 import { Assigner } from "./assignment/assigner.ts";
 import { checkParts, type TasksOptions, tasksTable } from "./options.ts";

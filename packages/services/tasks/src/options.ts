@@ -1,5 +1,6 @@
-import { type Host, OptionError, type Wait } from "@coterie/host";
-import { type Chosen, chooseOptions, type OptionTable } from "@coterie/node-kit";
+import type { Host } from "@coterie/node-kit";
+import { type Chosen, chooseOptions, OptionError, type OptionTable } from "@coterie/options";
+import type { Wait } from "@coterie/ports";
 import type { Delivery, NotifyOptions, Queues } from "@coterie/queue";
 import { checkTags } from "@coterie/service-kit/internal";
 import type { Policy } from "./assignment/policies.ts";

@@ -1,4 +1,6 @@
-import { type Clock, OptionError, withoutContext } from "@coterie/host";
+import { withoutContext } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
+import type { Clock } from "@coterie/ports";
 import { ChangeWaiter } from "@coterie/service-kit/internal";
 import { values } from "@coterie/state-machine";
 

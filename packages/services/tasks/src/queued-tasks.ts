@@ -1,6 +1,7 @@
-import { type Host, OptionError, StoppedError, type Wait } from "@coterie/host";
-import { hookOf, ownHandler } from "@coterie/host/internal";
-import { Deadline, errorText } from "@coterie/node-kit";
+import { Deadline, errorText, type Host, StoppedError } from "@coterie/node-kit";
+import { hookOf, ownHandler } from "@coterie/node-kit/internal";
+import { OptionError } from "@coterie/options";
+import type { Wait } from "@coterie/ports";
 import type { Consumer, Delivery, PutOptions, Queue, QueueOptions, Queues } from "@coterie/queue";
 import { NamedQueue } from "@coterie/queue/internal";
 import { type StreamEvent, traceOption } from "@coterie/service-kit/internal";

@@ -1,5 +1,6 @@
-import { type Clock, OptionError, type Wait } from "@coterie/host";
 import { Deadline, isDate } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
+import type { Clock, Wait } from "@coterie/ports";
 import type { Counts, ListMessagesOptions, MessageInfo, Queue, Queues } from "@coterie/queue";
 import { dueDate } from "@coterie/queue/internal";
 import type { OwningRun, TraceContext } from "@coterie/service-kit/internal";

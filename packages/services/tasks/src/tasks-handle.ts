@@ -1,5 +1,5 @@
-import type { Storable, Wait } from "@coterie/host";
-import type { NoFaults } from "@coterie/node-kit";
+import type { NoFaults, Storable } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
 import type { Consumer, PutOptions } from "@coterie/queue";
 import type { OutputStream, StreamEvent } from "@coterie/service-kit/internal";
 import type { AddedTask } from "./adding/flows.ts";

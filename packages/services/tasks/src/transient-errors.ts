@@ -1,4 +1,4 @@
-import { BusyError, TimeoutError } from "@coterie/host";
+import { BusyError, TimeoutError } from "@coterie/node-kit";
 
 /** Whether the same call may succeed a moment later. */
 export function isPassing(error: unknown): boolean {

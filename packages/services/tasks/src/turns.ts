@@ -1,4 +1,4 @@
-import type { Clock } from "@coterie/host";
+import type { Clock } from "@coterie/ports";
 
 /** A turn ends early if its steps have taken this long. */
 const turnMs = 10;

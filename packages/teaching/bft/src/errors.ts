@@ -1,5 +1,5 @@
 import { type ProtocolErrors, protocolErrors } from "@coterie/log-engine";
-import { shareClass } from "@coterie/node-kit";
+import { shareClass } from "@coterie/options";
 
 // The common errors of replicated logs, with this package's error codes, and errors caused by Byzantine members.
 const errors: ProtocolErrors<"BFT"> = protocolErrors("BFT");

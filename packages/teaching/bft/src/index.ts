@@ -1,5 +1,5 @@
-export type { Closable } from "@coterie/host";
 export type { OnceOptions, ProposeOptions, ReadOptions, Session } from "@coterie/log-engine";
+export type { Closable } from "@coterie/node-kit";
 export { drawHeight } from "./core/votes/draw-height.ts";
 export { contradict, type Evidence, findEvidence } from "./core/votes/evidence.ts";
 export * from "./errors.ts";

@@ -1,6 +1,6 @@
-import { isNodeId, type NodeId } from "@coterie/host";
 import { type LogOptions, limitsTable, optionsOf } from "@coterie/log-engine";
-import { type Chosen, chooseOptions, type OptionTable, refuseUnknown } from "@coterie/node-kit";
+import { type Chosen, chooseOptions, type OptionTable, refuseUnknown } from "@coterie/options";
+import { isNodeId, type NodeId } from "@coterie/ports";
 import { OptionError } from "./errors.ts";
 import type { Validator } from "./gen/bft.ts";
 

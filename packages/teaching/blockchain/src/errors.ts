@@ -1,4 +1,4 @@
-import { shareClass } from "@coterie/node-kit";
+import { shareClass } from "@coterie/options";
 
 /** Why a header, transaction or block was rejected. */
 export type Reason =

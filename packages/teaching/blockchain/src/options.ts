@@ -1,4 +1,5 @@
-import { type Chosen, chooseOptions, isNodeId, type NodeId, type OptionTable } from "@coterie/node-kit";
+import { type Chosen, chooseOptions, type OptionTable } from "@coterie/options";
+import { isNodeId, type NodeId } from "@coterie/ports";
 import { isHash } from "./core/headers/hash.ts";
 import type { Header } from "./core/headers/header.ts";
 import type { Miner } from "./node/miner.ts";

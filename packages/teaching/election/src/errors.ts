@@ -1,5 +1,5 @@
-import { TimeoutError } from "@coterie/host";
-import { shareClass } from "@coterie/node-kit";
+import { TimeoutError } from "@coterie/node-kit";
+import { shareClass } from "@coterie/options";
 
 // The errors of this package. Common errors, such as `OptionError` and `StoppedError`, are in @coterie/host.
 

@@ -1,4 +1,4 @@
-import type { Wait } from "@coterie/host";
+import type { Wait } from "@coterie/ports";
 
 /** Bytes, or a value that `structuredClone` copies unchanged. Others, such as instances of your classes, are refused. */
 export type Data = unknown;

@@ -1,4 +1,4 @@
-export type { Closable } from "@coterie/host";
+export type { Closable } from "@coterie/node-kit";
 export type * from "./communicator.ts";
 export * from "./errors.ts";
 export { createCommunicator } from "./node/communicator-node.ts";

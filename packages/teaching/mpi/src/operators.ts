@@ -1,5 +1,5 @@
-import { OptionError } from "@coterie/host";
 import { isBytes } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
 
 export type Numbers =
   | Int8Array

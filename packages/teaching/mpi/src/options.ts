@@ -1,5 +1,5 @@
-import { type NodeId, OptionError } from "@coterie/host";
-import { type Chosen, chooseOptions, type OptionTable } from "@coterie/node-kit";
+import { type Chosen, chooseOptions, OptionError, type OptionTable } from "@coterie/options";
+import type { NodeId } from "@coterie/ports";
 
 /** Options of `createCommunicator`. They must be the same on every node. */
 export interface CommunicatorOptions {

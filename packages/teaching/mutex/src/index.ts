@@ -1,4 +1,4 @@
-export type { Closable } from "@coterie/host";
+export type { Closable } from "@coterie/node-kit";
 export { ExpelledError, NotEnteredError } from "./errors.ts";
 export { createMutex, type Held, type Mutex } from "./node/mutex-node.ts";
 export type { MutexOptions } from "./options.ts";

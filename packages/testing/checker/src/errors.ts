@@ -1,4 +1,4 @@
-import { shareClass } from "./share-class.ts";
+import { shareClass } from "@coterie/options";
 
 /**
  * The history is invalid. For example, a line cannot be parsed, timestamps go backward, or the model does not define an operation.

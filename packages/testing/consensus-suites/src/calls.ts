@@ -1,6 +1,6 @@
-import type { Wait } from "@coterie/host";
 import type { Consensus, ConsensusHandle } from "@coterie/log-engine";
 import type { Command } from "@coterie/log-engine/contract";
+import type { Wait } from "@coterie/ports";
 import { type Operation, pick, type RegisterCall, type Workload } from "@coterie/simulation";
 
 /** A member of a group that elects a leader and keeps registers. */

@@ -1,7 +1,7 @@
-import type { Host } from "@coterie/host";
 import { type Command, logWorkload, Registers } from "@coterie/log-engine/contract";
-import type { RegisterCall, Settings, Suite, Workload } from "@coterie/simulation";
+import type { Host } from "@coterie/node-kit";
 import type { ConsensusOptions } from "@coterie/replication";
+import type { RegisterCall, Settings, Suite, Workload } from "@coterie/simulation";
 import { type Call, meddled, type RegistersMember } from "./calls.ts";
 import { leaderInvariants } from "./invariants.ts";
 import { contest, type LeaseHolder, leasesEndFirst } from "./leases.ts";

@@ -1,7 +1,8 @@
-import type { Host, NodeId, Random } from "@coterie/host";
 import { type Command, Registers } from "@coterie/log-engine/contract";
-import { type Invariant, type RegisterCall, registers, type Suite } from "@coterie/simulation";
+import type { Host, Random } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { ConsensusGroups, ConsensusGroupsOptions } from "@coterie/replication";
+import { type Invariant, type RegisterCall, registers, type Suite } from "@coterie/simulation";
 import type { RegistersMember as Member } from "./calls.ts";
 import { leaderInvariants } from "./invariants.ts";
 import type { Inspectable } from "./watch.ts";

@@ -11,7 +11,7 @@ export {
 export { type Call, meddled, type RegistersHandle, type RegistersMember } from "./calls.ts";
 export * from "./consensus-suites.ts";
 export { coreCases } from "./cores/core-cases.ts";
-export { Losses, type TriedCore } from "./cores/table.ts";
+export { Losses, Table, type TriedCore } from "./cores/table.ts";
 export type { BankMember, Command as BankCommand } from "./deployments/changes.ts";
 export { deploymentsSuite } from "./deployments/suite.ts";
 export { type CreateGroups, type GroupsCall, GroupsNode, groupsSuite } from "./groups-suite.ts";
@@ -28,4 +28,3 @@ export { groupsCrashCases } from "./worlds/groups-world.ts";
 export { interruptedCases } from "./worlds/interrupted.ts";
 export type { TriedMember } from "./worlds/scene.ts";
 export { worldCases } from "./worlds/world-cases.ts";
-export { Table } from "./cores/table.ts";

@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import type { Member } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 import type { Invariant } from "@coterie/simulation";
 import { Commitments } from "./commitments.ts";
 import { mayElect, splitOf } from "./quorums.ts";

@@ -1,4 +1,5 @@
-import type { Clock, Host, NodeId } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
+import type { Clock, NodeId } from "@coterie/ports";
 import type { Invariant } from "@coterie/simulation";
 import type { RegistersMember } from "./calls.ts";
 import type { Inspectable } from "./watch.ts";

@@ -1,5 +1,6 @@
-import type { Random, Wait } from "@coterie/host";
 import type { MembersChange } from "@coterie/log-engine";
+import type { Random } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
 import type { Suite } from "@coterie/simulation";
 import type { Call, RegistersMember } from "./calls.ts";
 import { everythingSuite, registersNode, type Tried } from "./consensus-suites.ts";

@@ -1,5 +1,5 @@
-import type { Wait } from "@coterie/host";
 import { Registers } from "@coterie/log-engine/contract";
+import type { Wait } from "@coterie/ports";
 import {
   checkHeavyLoad,
   type HeavyLoad,

@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import { type Entry, EntryKind, type Folder, type LeaderInspection, type Member } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 import { lists } from "./quorums.ts";
 
 /** The part of a member that invariants need, independent of its state machine. */

@@ -1,5 +1,5 @@
 // In a bundle for browsers, each import of `#node/...` leads to this file.
-import { NodeOnlyError } from "@coterie/host";
+import { NodeOnlyError } from "@coterie/options";
 import type { EventLoop } from "./time/event-loop.ts";
 
 const turnsPerBreath = 256;

@@ -1,5 +1,5 @@
 // `plant` loads this file, and could not change a package that was imported here.
-import { shareClass } from "./share-class.ts";
+import { shareClass } from "@coterie/options";
 
 /**
  * Code in a simulation used the real clock or a global source of randomness, which would make the run unrepeatable.

@@ -1,4 +1,4 @@
-export { jsonCodec } from "@coterie/transport";
+export { jsonCodec } from "@coterie/node-kit/wire";
 export { collectionSizes } from "#node/collection-sizes";
 export { interruptCall } from "#node/interrupt";
 export { calmDisk, type DiskModel, type Platter } from "./disk/platter.ts";

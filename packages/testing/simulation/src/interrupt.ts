@@ -1,7 +1,7 @@
 import { deepStrictEqual } from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import { isDeepStrictEqual } from "node:util";
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import { isAmbientUse } from "./plan/causes.ts";
 import type { World } from "./world/world.ts";
 

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { Platter } from "./disk/platter.ts";
 import { MachineClock } from "./time/clock.ts";
 

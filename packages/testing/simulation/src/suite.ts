@@ -1,4 +1,5 @@
-import type { Host, NodeId, Random, Wait } from "@coterie/host";
+import type { Host, Random } from "@coterie/node-kit";
+import type { NodeId, Wait } from "@coterie/ports";
 import type { FaultKind, Plan, Settings } from "./plan/plan.ts";
 import type { World, WorldOptions } from "./world/world.ts";
 

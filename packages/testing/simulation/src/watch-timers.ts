@@ -1,4 +1,4 @@
-import type { Cancel, Clock } from "@coterie/host";
+import type { Cancel, Clock } from "@coterie/ports";
 
 /** Returns a set that contains the timers that are set on this clock from now on, until they fire or are cancelled. */
 export function watchTimers(clock: Clock): ReadonlySet<{ readonly at: number }> {

@@ -4,8 +4,8 @@
 import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { runtimeNamed } from "../../platforms/src/runtimes.ts";
 import { oldestNode } from "../../../release/packages.ts";
+import { runtimeNamed } from "../../platforms/src/runtimes.ts";
 import { root } from "./blocks.ts";
 
 const runtime = runtimeNamed(`node${oldestNode}`);

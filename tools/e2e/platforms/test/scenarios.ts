@@ -1,7 +1,8 @@
 // Runs in Node.js, and as a bundle in Chromium.
-import { createHost, FastWriter, type Host, type NodeId, systemClock } from "@coterie/host";
-import { compareBytes, concatBytes, utf8Length } from "@coterie/node-kit";
+import { createHost, type Host, type NodeId, systemClock } from "@coterie/host";
+import { FastWriter } from "@coterie/node-kit/wire";
 import { createPaxos } from "@coterie/paxos";
+import { compareBytes, concatBytes, utf8Length } from "@coterie/ports";
 import { createRaft } from "@coterie/raft";
 import { collectionSizes, registers, type Suite, simulate, World } from "@coterie/simulation";
 import { stateMachine } from "@coterie/state-machine";

@@ -1,5 +1,5 @@
 import { OptionError } from "@coterie/host";
-import { parseExactJson } from "@coterie/node-kit";
+import { parseExactJson } from "@coterie/options";
 import { decodeBody, Problem, timeoutMsOf } from "@coterie/service-kit/internal/http-api";
 import type { FastifyInstance } from "fastify";
 import { StoreUnavailableError } from "../../errors.ts";

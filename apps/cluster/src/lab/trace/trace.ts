@@ -1,12 +1,6 @@
 import { createVectorClock, type VectorClock, type VersionVector, versionVector } from "@coterie/clocks";
-import {
-  type Channel,
-  type ChannelOptions,
-  type Codec,
-  type Host,
-  withHost,
-  withTransport,
-} from "@coterie/host";
+import { type Channel, type Codec, type Host, withHost, withTransport } from "@coterie/host";
+import type { ChannelOptions } from "@coterie/ports";
 import type { MessageKind, TraceEvent } from "./event.ts";
 import { type Stamped, stamped } from "./stamped-codec.ts";
 import { describe } from "./words.ts";

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { bytes, schema } from "@coterie/crdt";
-import { type Clock, isBytes, type Wait } from "@coterie/node-kit";
+import { isBytes } from "@coterie/node-kit";
+import type { Clock, Wait } from "@coterie/ports";
 import { RequestError } from "../errors.ts";
 import { Companions } from "../server/companions.ts";
 import type { Handlers } from "../server/connections/requests.ts";

@@ -1,7 +1,8 @@
 import { createHash } from "node:crypto";
 import { type Document, type LeafSchema, type RecordSchema, type RegisterView, schema } from "@coterie/crdt";
 import { creditsAfterForgetting } from "@coterie/crdt/history";
-import type { Chosen, Host } from "@coterie/node-kit";
+import type { Host } from "@coterie/node-kit";
+import type { Chosen } from "@coterie/options";
 import type { Content } from "../content.ts";
 import { DocumentDeletedError } from "../errors.ts";
 import type { HistoryOptions } from "../options.ts";

@@ -8,7 +8,7 @@ import {
   hasHistoryGap,
   operationCounts,
 } from "@coterie/crdt/history";
-import type { Clock } from "@coterie/node-kit";
+import type { Clock } from "@coterie/ports";
 import type { Content } from "../content.ts";
 import { type Entry, USERS_MAX } from "./archive.ts";
 import { type Sender, Witness } from "./witness.ts";

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { OptionError } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
 
 /** Maximum length of a document's name in bytes. The name becomes a folder name. */
 export const NAME_BYTES_MAX = 120;

@@ -1,4 +1,5 @@
-import { type Clock, TimeoutError, type Wait, within } from "@coterie/node-kit";
+import { TimeoutError, within } from "@coterie/node-kit";
+import type { Clock, Wait } from "@coterie/ports";
 
 /** Runs a call of the server's API, unless its signal is already aborted. If the caller gives up, the work continues. */
 export async function timedCall<T>(

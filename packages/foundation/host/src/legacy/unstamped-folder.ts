@@ -1,7 +1,7 @@
 // `host/identity` as Coterie 1.x wrote it, without a stamp.
 import { utimesSync } from "node:fs";
 import { join } from "node:path";
-import type { Disk } from "@coterie/storage";
+import type { Disk } from "@coterie/ports";
 import type { ClusterIdentity } from "../cluster-identity.ts";
 import type { BirthOf } from "../stamp.ts";
 

@@ -1,4 +1,5 @@
-import type { Host, NodeId, Wait } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
+import type { NodeId, Wait } from "@coterie/ports";
 import {
   type Invariant,
   type RegisterCall,

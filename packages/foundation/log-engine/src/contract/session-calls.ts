@@ -1,4 +1,5 @@
-import type { Random, Wait } from "@coterie/host";
+import type { Random } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
 import type { Settings } from "@coterie/simulation";
 import type { SessionOptions } from "@coterie/state-machine";
 import type { Session } from "../node/proposals/session.ts";

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { Bootstrap, Configuration, Member } from "../gen/log.ts";
 
 /** The members at the first start of a group. */

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { Entry } from "../gen/log.ts";
 import type { Log } from "./log.ts";
 import type { FetchEffect } from "./ordering-core.ts";

@@ -1,4 +1,5 @@
-import type { Core, Effect, NodeId } from "@coterie/host";
+import type { Core, Effect } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { Configuration, Entry, JournalRecord, SnapshotMeta } from "../gen/log.ts";
 import type { Log, Position } from "./log.ts";
 

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 
 /** The weight of a voter within its set. */
 export interface Weight {

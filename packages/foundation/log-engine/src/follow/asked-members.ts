@@ -1,6 +1,4 @@
-import type { Host, NodeId, Wait } from "@coterie/host";
-import { allowingForLinks, endsWithin, Patience, sleepUntil } from "@coterie/node-kit";
-import { ResultNotKeptError } from "@coterie/state-machine";
+import { allowingForLinks, endsWithin, type Host, Patience, sleepUntil } from "@coterie/node-kit";
 import {
   type CallOptions,
   CallTimeoutError,
@@ -8,7 +6,9 @@ import {
   RemoteError,
   type Rpc,
   UnreachableError,
-} from "@coterie/transport";
+} from "@coterie/node-kit/rpc";
+import type { NodeId, Wait } from "@coterie/ports";
+import { ResultNotKeptError } from "@coterie/state-machine";
 import { BusyError, MemberRefusedError, MembersBehindError, StoppedError, TimeoutError } from "../errors.ts";
 import type { CurrentMembers, ForwardResponse } from "../gen/follow.ts";
 import { refusalIn } from "../outsiders.ts";

@@ -1,5 +1,5 @@
-import type { Host } from "@coterie/host";
-import { createRpc, createStreams, type Method, type Rpc, type Streams } from "@coterie/transport";
+import type { Host } from "@coterie/node-kit";
+import { createRpc, createStreams, type Method, type Rpc, type Streams } from "@coterie/node-kit/rpc";
 import { AskRequest, FollowRequest, FollowResponse, ForwardRequest, ForwardResponse } from "../gen/follow.ts";
 import { CommandGate } from "./command-gate.ts";
 

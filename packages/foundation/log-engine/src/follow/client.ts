@@ -1,5 +1,6 @@
-import type { Host, NodeId, Wait } from "@coterie/host";
-import { createRpc, type Rpc } from "@coterie/transport";
+import type { Host } from "@coterie/node-kit";
+import { createRpc, type Rpc } from "@coterie/node-kit/rpc";
+import type { NodeId, Wait } from "@coterie/ports";
 import { inGroup } from "../protocol.ts";
 import { AskedMembers, type Errand } from "./asked-members.ts";
 import { channelsOf, gateOf, methods } from "./channels.ts";

@@ -1,5 +1,6 @@
-import type { Host, NodeId } from "@coterie/host";
-import type { IncomingCall, Method, Rpc } from "@coterie/transport";
+import type { Host } from "@coterie/node-kit";
+import type { IncomingCall, Method, Rpc } from "@coterie/node-kit/rpc";
+import type { NodeId } from "@coterie/ports";
 import type { ForwardResponse, Refusal, RequestNumber } from "../gen/follow.ts";
 import { uniqueId } from "../unique-id.ts";
 import { Duplicates } from "./duplicates.ts";

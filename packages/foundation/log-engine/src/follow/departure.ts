@@ -1,5 +1,5 @@
-import { BusyError, type Host, type NodeId, sleep } from "@coterie/host";
-import { allowingForLinks } from "@coterie/node-kit";
+import { allowingForLinks, BusyError, type Host, sleep } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import { silenceMs } from "./channels.ts";
 
 /** The time for commands that are on their way, in addition to the link's round trips. */

@@ -1,6 +1,6 @@
-import type { NodeId } from "@coterie/host";
 import { deleteOldest } from "@coterie/node-kit";
-import type { Rpc } from "@coterie/transport";
+import type { Rpc } from "@coterie/node-kit/rpc";
+import type { NodeId } from "@coterie/ports";
 import type { RequestNumber } from "../gen/follow.ts";
 
 const sendersMax = 4_096;

@@ -1,4 +1,5 @@
-import type { Host, NodeId } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 
 /** A follower counts as connected for this long after its last request, which covers its move to another member. */
 const connectedMs = 30_000;

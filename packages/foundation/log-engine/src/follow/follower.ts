@@ -1,12 +1,7 @@
-import { type Closable, type Host, isNodeId, type NodeId, sleep, type Wait, Waiting } from "@coterie/host";
-import {
-  chooseOptions,
-  closable,
-  concatBytes,
-  Deadline,
-  errorText,
-  type OptionTable,
-} from "@coterie/node-kit";
+import { type Closable, closable, Deadline, errorText, type Host, sleep, Waiting } from "@coterie/node-kit";
+import { CallTimeoutError, RemoteError, StreamFailedError } from "@coterie/node-kit/rpc";
+import { chooseOptions, type OptionTable } from "@coterie/options";
+import { concatBytes, isNodeId, type NodeId, type Wait } from "@coterie/ports";
 import type { StateMachine } from "@coterie/state-machine";
 import {
   atOnce,
@@ -16,7 +11,6 @@ import {
   isResultFailure,
   isThenable,
 } from "@coterie/state-machine/internal";
-import { CallTimeoutError, RemoteError, StreamFailedError } from "@coterie/transport";
 import { compareHistories, type History, hasRecovery } from "../core/history.ts";
 import { OptionError, StoppedError, TimeoutError } from "../errors.ts";
 import {

@@ -1,5 +1,5 @@
-import type { Host, NodeId } from "@coterie/host";
-import { compareBytes, errorText } from "@coterie/node-kit";
+import { errorText, type Host } from "@coterie/node-kit";
+import { compareBytes, type NodeId } from "@coterie/ports";
 import { type AtomicFile, openAtomicFile } from "@coterie/storage";
 import { CurrentMembers } from "../gen/follow.ts";
 

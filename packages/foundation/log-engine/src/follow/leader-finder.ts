@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 
 /** The number of commands through another member before the leader is tried. Doubles with each try, up to the maximum. */
 const commandsMin = 16;

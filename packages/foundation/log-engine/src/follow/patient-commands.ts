@@ -1,4 +1,5 @@
-import type { Cancel, Host, NodeId } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
+import type { Cancel, NodeId } from "@coterie/ports";
 
 /** A failed machine refuses no connections. So a command with a long time limit waits only this long for a silent member. */
 const pauseMsMax = 10_000;

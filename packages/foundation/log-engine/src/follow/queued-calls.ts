@@ -1,5 +1,4 @@
-import { type Cancel, type Host, type NodeId, Waiting } from "@coterie/host";
-import { allowingForLinks } from "@coterie/node-kit";
+import { allowingForLinks, type Host, Waiting } from "@coterie/node-kit";
 import {
   type CallOptions,
   CallTimeoutError,
@@ -7,7 +6,8 @@ import {
   type Rpc,
   TooManyCallsError,
   UnreachableError,
-} from "@coterie/transport";
+} from "@coterie/node-kit/rpc";
+import type { Cancel, NodeId } from "@coterie/ports";
 import { BusyError } from "../errors.ts";
 import { heartbeatMs, silenceMs } from "./channels.ts";
 import { nextNumber, useNumber } from "./duplicates.ts";

@@ -1,4 +1,5 @@
-import { type Clock, type Wait, Waiting } from "@coterie/host";
+import { Waiting } from "@coterie/node-kit";
+import type { Clock, Wait } from "@coterie/ports";
 
 /** The time limit that a member gets for such a call. */
 export const renewedMsMax = 60_000;

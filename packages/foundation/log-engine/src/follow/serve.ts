@@ -1,4 +1,5 @@
-import type { Host, NodeId } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import { atOnce, checkCallbacks } from "@coterie/state-machine/internal";
 import { shareKnownVersions } from "../node/repair/known-versions.ts";
 import type { LogOptions } from "../options.ts";

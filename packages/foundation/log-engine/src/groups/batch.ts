@@ -1,6 +1,6 @@
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
 import { isBytes } from "@coterie/node-kit";
-import type { Codec } from "@coterie/transport";
+import type { Codec } from "@coterie/ports";
 import type { SnapshotMessage } from "../gen/log.ts";
 
 /** Messages from groups on one host to the same groups on another host. An empty batch is a heartbeat between the hosts. */

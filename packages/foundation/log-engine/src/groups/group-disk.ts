@@ -1,4 +1,4 @@
-import type { Disk, DiskFile } from "@coterie/storage";
+import type { Disk, DiskFile } from "@coterie/ports";
 import { isFileNotFound } from "@coterie/storage/errors";
 import { emptyFolder } from "../journal/empty-folder.ts";
 import { groupsFolder, type Protocol } from "../protocol.ts";

@@ -1,6 +1,5 @@
-import { type Clock, type Host, withHost, withTransport } from "@coterie/host";
-import type { Disk } from "@coterie/storage";
-import type { Channel, ChannelOptions, Codec } from "@coterie/transport";
+import { type Host, withHost, withTransport } from "@coterie/node-kit";
+import type { Channel, ChannelOptions, Clock, Codec, Disk } from "@coterie/ports";
 import { GroupError, StateMachineError } from "../errors.ts";
 import type { SnapshotMessage } from "../gen/log.ts";
 import { shareLinks } from "../links.ts";

@@ -1,4 +1,4 @@
-import type { MetricsDescription } from "@coterie/host";
+import type { MetricsDescription } from "@coterie/node-kit";
 
 /** Describes the values of `groups.metrics()`. */
 export function groupsDescription(protocol: string): MetricsDescription {

@@ -1,5 +1,4 @@
-import type { Channel, NodeId } from "@coterie/host";
-import type { SendOptions } from "@coterie/transport";
+import type { Channel, NodeId, SendOptions } from "@coterie/ports";
 import { urgent } from "../links.ts";
 import type { LogErrors } from "../protocol.ts";
 import type { Batch } from "./batch.ts";

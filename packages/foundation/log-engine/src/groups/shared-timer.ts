@@ -1,4 +1,4 @@
-import type { Cancel, Clock } from "@coterie/host";
+import type { Cancel, Clock } from "@coterie/ports";
 
 interface Wake {
   readonly at: number;

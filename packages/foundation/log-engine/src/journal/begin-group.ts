@@ -1,4 +1,5 @@
-import { type Host, TimeoutError, type Wait } from "@coterie/host";
+import { type Host, TimeoutError } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
 import { bootstrap } from "../core/bootstrap.ts";
 import type { StateCopy } from "../node/applying/apply-pause.ts";
 import { Checks } from "../options.ts";

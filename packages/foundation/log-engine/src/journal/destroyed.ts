@@ -1,4 +1,5 @@
-import { type Disk, openAtomicFile } from "@coterie/storage";
+import type { Disk } from "@coterie/ports";
+import { openAtomicFile } from "@coterie/storage";
 import { emptyFolder } from "./empty-folder.ts";
 import { RefusedState } from "./refused-state.ts";
 import { removeRequiredVersion } from "./required-version.ts";

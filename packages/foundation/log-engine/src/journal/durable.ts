@@ -1,4 +1,4 @@
-import type { Host } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
 import type { Replica } from "@coterie/state-machine";
 import type { openJournal } from "@coterie/storage";
 import { logStart, type Position } from "../core/log.ts";

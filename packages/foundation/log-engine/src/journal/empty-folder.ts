@@ -1,4 +1,4 @@
-import type { Disk } from "@coterie/storage";
+import type { Disk } from "@coterie/ports";
 
 /**
  * Durably removes all files of the folder `parent/name`, if it exists. An empty folder is also synced, because an earlier process

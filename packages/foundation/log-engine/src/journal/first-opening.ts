@@ -1,5 +1,4 @@
-import type { NodeId } from "@coterie/host";
-import type { Disk } from "@coterie/storage";
+import type { Disk, NodeId } from "@coterie/ports";
 import type { Bootstrap, Configuration, SnapshotMeta } from "../gen/log.ts";
 import { groupsFolder, type Protocol } from "../protocol.ts";
 import { protocolNames } from "./other-protocols.ts";

@@ -1,5 +1,5 @@
-import type { Host } from "@coterie/host";
-import { concatBytes } from "@coterie/node-kit";
+import type { Host } from "@coterie/node-kit";
+import { concatBytes } from "@coterie/ports";
 import type { Replica } from "@coterie/state-machine";
 import { firstEntryHeadBytes } from "../core/bootstrap.ts";
 import { logStart, type Position, positionOf } from "../core/log.ts";

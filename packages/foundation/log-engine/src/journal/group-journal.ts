@@ -1,7 +1,6 @@
-import type { Host } from "@coterie/host";
-import { journalExtent } from "@coterie/node-kit";
+import { type Host, journalExtent } from "@coterie/node-kit";
+import type { FastWriter } from "@coterie/node-kit/wire";
 import { diskRoomOf, type Journal, openJournal } from "@coterie/storage";
-import type { FastWriter } from "@coterie/transport";
 import { firstMembersOf } from "../core/bootstrap.ts";
 import { logStart, type Position, sizeOf } from "../core/log.ts";
 import type { Written } from "../core/ordering-core.ts";

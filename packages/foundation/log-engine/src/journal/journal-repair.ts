@@ -1,5 +1,5 @@
-import type { Cancel, Health, Host } from "@coterie/host";
-import { errorText } from "@coterie/node-kit";
+import { errorText, type Health, type Host } from "@coterie/node-kit";
+import type { Cancel } from "@coterie/ports";
 import { isDamage, type Journal } from "@coterie/storage";
 
 export interface JournalRepairParts {

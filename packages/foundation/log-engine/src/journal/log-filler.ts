@@ -1,4 +1,5 @@
-import type { Host, NodeId } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { openJournal } from "@coterie/storage";
 import { bootstrap } from "../core/bootstrap.ts";
 import { logStart, type Position, positionOf } from "../core/log.ts";

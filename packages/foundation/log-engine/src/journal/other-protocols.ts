@@ -1,4 +1,4 @@
-import type { Disk } from "@coterie/storage";
+import type { Disk } from "@coterie/ports";
 import type { Protocol } from "../protocol.ts";
 
 /** Protocols that store their groups in the same layout, but cannot read each other's data. */

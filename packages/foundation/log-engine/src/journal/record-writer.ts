@@ -1,4 +1,4 @@
-import { FastWriter } from "@coterie/transport";
+import { FastWriter } from "@coterie/node-kit/wire";
 
 /** By default, a leader has up to 4 MiB in flight to a follower, and the buffer grows by half. */
 const keptBytesMax = 6 * 1024 * 1024;

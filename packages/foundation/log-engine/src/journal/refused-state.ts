@@ -1,4 +1,4 @@
-import type { Disk } from "@coterie/storage";
+import type { Disk } from "@coterie/ports";
 import type { Position } from "../core/log.ts";
 
 // A member receives the log while it waits for a copy in place of a refused state. Indexes and terms repeat between histories,

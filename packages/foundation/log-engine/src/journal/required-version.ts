@@ -1,6 +1,5 @@
-import { type Host, NewerDataError } from "@coterie/host";
-import { errorText } from "@coterie/node-kit";
-import type { Disk } from "@coterie/storage";
+import { errorText, type Host, NewerDataError } from "@coterie/node-kit";
+import type { Disk } from "@coterie/ports";
 
 // A member notes which version its commands have required, in the name of an empty file in the group's folder. So a state machine
 // that is too old is refused at the start, before it opens a state on disk that has these commands already.

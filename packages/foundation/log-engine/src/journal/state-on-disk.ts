@@ -1,4 +1,4 @@
-import type { Host } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
 import type { Replica } from "@coterie/state-machine";
 import { isDamage } from "@coterie/storage";
 import { isDiskFull } from "@coterie/storage/errors";

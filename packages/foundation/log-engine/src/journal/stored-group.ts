@@ -1,4 +1,5 @@
-import { type Disk, type openJournal, openSnapshots } from "@coterie/storage";
+import type { Disk } from "@coterie/ports";
+import { type openJournal, openSnapshots } from "@coterie/storage";
 import { logStart } from "../core/log.ts";
 import { type RecoveredLog, Recovery } from "../core/recovery.ts";
 import { type Bootstrap, Configuration, JournalRecord, SnapshotMeta } from "../gen/log.ts";

@@ -1,5 +1,6 @@
 // The metrics of a group under any protocol. One dashboard and one set of alert rules use them for every kind of node.
-import type { Metric, MetricsDescription, NodeId } from "@coterie/host";
+import type { Metric, MetricsDescription } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { ConsensusStatus } from "../consensus.ts";
 import type { LogStatus, ReplicatedLog, WriteTimes } from "../replicated-log.ts";
 

@@ -1,8 +1,8 @@
-import type { Channel, Host } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
+import type { Channel, Codec } from "@coterie/ports";
 import { Replica } from "@coterie/state-machine";
 import { atOnce, sessionLimits } from "@coterie/state-machine/internal";
 import type { openJournal } from "@coterie/storage";
-import type { Codec } from "@coterie/transport";
 import type { Bootstrap } from "../gen/log.ts";
 import { reserveInstance } from "../instances.ts";
 import { type Durable, openDurable } from "../journal/durable.ts";

@@ -1,4 +1,5 @@
-import { type Clock, type Wait, Waiting } from "@coterie/host";
+import { Waiting } from "@coterie/node-kit";
+import type { Clock, Wait } from "@coterie/ports";
 import type { AnyOrderingCore } from "../core/ordering-core.ts";
 import { TimeoutError } from "../errors.ts";
 import { Checks, type ReadOptions } from "../options.ts";

@@ -1,5 +1,6 @@
-import { BusyError, type Cancel, type Channel, type NodeId } from "@coterie/host";
-import { emitWarning, errorText } from "@coterie/node-kit";
+import { BusyError, errorText } from "@coterie/node-kit";
+import { emitWarning } from "@coterie/options";
+import type { Cancel, Channel, NodeId } from "@coterie/ports";
 import { FileNotFoundError, isDamage } from "@coterie/storage";
 import { isDiskFull } from "@coterie/storage/errors";
 import { compareHistories } from "../core/history.ts";

@@ -1,5 +1,5 @@
+import type { Disk } from "@coterie/ports";
 import { SnapshotFormatError, SnapshotReader, withHead } from "@coterie/state-machine";
-import type { Disk } from "@coterie/storage";
 import { SnapshotMeta } from "../gen/log.ts";
 import type { StateCopy } from "../node/applying/apply-pause.ts";
 import { RunningSum } from "./sum.ts";

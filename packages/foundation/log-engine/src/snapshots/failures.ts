@@ -1,5 +1,4 @@
-import type { Host } from "@coterie/host";
-import { errorText } from "@coterie/node-kit";
+import { errorText, type Host } from "@coterie/node-kit";
 import { warnOfMachine } from "../warn.ts";
 
 const [pauseMsMin, pauseMsMax] = [1_000, 60_000];

@@ -1,4 +1,5 @@
-import { type Clock, type NodeId, sleep } from "@coterie/host";
+import { sleep } from "@coterie/node-kit";
+import type { Clock, NodeId } from "@coterie/ports";
 import type { SnapshotMeta } from "../gen/log.ts";
 
 interface Report {

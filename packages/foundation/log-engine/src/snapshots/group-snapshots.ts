@@ -1,4 +1,4 @@
-import type { Host } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
 import { isDamage, openSnapshots, type Snapshot, type SnapshotStore } from "@coterie/storage";
 import { isDiskFull } from "@coterie/storage/errors";
 import { SnapshotMeta, type SnapshotSum } from "../gen/log.ts";

@@ -1,5 +1,6 @@
-import { BusyError, type Clock } from "@coterie/host";
+import { BusyError } from "@coterie/node-kit";
 import { release } from "@coterie/node-kit/wire";
+import type { Clock } from "@coterie/ports";
 import type { SnapshotMeta, SnapshotSum } from "../gen/log.ts";
 import type { ReadableSnapshot } from "./sender.ts";
 import { RunningSum } from "./sum.ts";

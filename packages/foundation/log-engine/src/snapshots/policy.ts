@@ -1,4 +1,4 @@
-import type { Cancel } from "@coterie/host";
+import type { Cancel } from "@coterie/ports";
 import { diskRoomOf } from "@coterie/storage";
 import { isDiskFull } from "@coterie/storage/errors";
 import type { LeaderInspection } from "../consensus.ts";

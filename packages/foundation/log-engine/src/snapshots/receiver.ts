@@ -1,5 +1,5 @@
-import type { Channel, NodeId } from "@coterie/host";
 import { release } from "@coterie/node-kit/wire";
+import type { Channel, NodeId } from "@coterie/ports";
 import { isDiskFull } from "@coterie/storage/errors";
 import { compareHistories } from "../core/history.ts";
 import type { SnapshotJudge, SnapshotOrigin } from "../core/ordering-core.ts";

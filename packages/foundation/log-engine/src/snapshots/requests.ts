@@ -1,5 +1,5 @@
-import { TimeoutError, type Wait } from "@coterie/host";
-import { sleepUntil, within } from "@coterie/node-kit";
+import { sleepUntil, TimeoutError, within } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
 import { inTurns } from "../long-tasks.ts";
 import type { OpenedLog } from "../node/open.ts";
 import type { CapturedState } from "./exchange.ts";

@@ -1,5 +1,5 @@
-import type { Cancel, Channel, Clock, NodeId } from "@coterie/host";
 import { TransferWindow } from "@coterie/node-kit/rpc";
+import type { Cancel, Channel, Clock, NodeId } from "@coterie/ports";
 import type { SnapshotAck, SnapshotMessage, SnapshotMeta, SnapshotSum } from "../gen/log.ts";
 import type { Links } from "../links.ts";
 import { SnapshotCursor } from "./cursor.ts";

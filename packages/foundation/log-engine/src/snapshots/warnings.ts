@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 
 /** The warning when the group sends a member the kind of snapshot that is meant for the other role. */
 export function unfitWarning(group: string, id: NodeId, isWitness: boolean): string {

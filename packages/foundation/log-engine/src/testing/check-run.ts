@@ -1,4 +1,4 @@
-import { type Random, seededRandom } from "@coterie/host";
+import { type Random, seededRandom } from "@coterie/node-kit";
 
 /** Draws a value, or returns undefined if it has none to offer in the current state. A pair adds a weight. Default: 1. */
 export type Choice<Value> = (() => Value | undefined) | readonly [number, () => Value | undefined];

@@ -1,6 +1,6 @@
 import { inspect } from "node:util";
-import { type Random, seededRandom } from "@coterie/host";
-import { isError, refuseUnknown } from "@coterie/node-kit";
+import { isError, type Random, seededRandom } from "@coterie/node-kit";
+import { refuseUnknown } from "@coterie/options";
 import type { LogPosition } from "@coterie/state-machine";
 import { OptionError } from "../errors.ts";
 import { type CheckRun, createRun, type SeededRun } from "./check-run.ts";

@@ -1,5 +1,5 @@
 import { deepStrictEqual } from "node:assert/strict";
-import type { Random } from "@coterie/host";
+import type { Random } from "@coterie/node-kit";
 import type { LogPosition, StateMachine } from "@coterie/state-machine";
 
 export type Checked<Command, Result> = Pick<

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { Log, Position } from "../core/log.ts";
 import { LogReader } from "../core/log-reader.ts";
 import type {

@@ -1,9 +1,10 @@
-import type { Closable } from "@coterie/host";
-import { Events, type Host, jsonCodec, type NodeId, seededRandom } from "@coterie/host";
-import { emitWarning, requireHost } from "@coterie/node-kit";
+import { type Closable, Events, type Host, requireHost, seededRandom, systemClock } from "@coterie/node-kit";
+import { jsonCodec } from "@coterie/node-kit/wire";
+import { emitWarning } from "@coterie/options";
+import type { NodeId } from "@coterie/ports";
 import type { AnyStateMachine } from "@coterie/state-machine";
 import { memoryDisk } from "@coterie/storage";
-import { memoryNetwork, systemClock } from "@coterie/transport";
+import { memoryNetwork } from "@coterie/transport";
 import { bootstrap } from "../core/bootstrap.ts";
 import * as errors from "../errors.ts";
 import { LogNode } from "../node/log-node.ts";

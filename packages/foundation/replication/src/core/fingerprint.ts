@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import type { Configuration } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 import { withoutGroupId } from "../legacy/birth.ts";
 
 // The list of first members is a text: the founders, then the last recovery.

@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import { nextInstant } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 import type { Heartbeat } from "../gen/leader.ts";
 import type { Progress } from "./replication/progress.ts";
 import type { ReplicationState } from "./replication-state.ts";

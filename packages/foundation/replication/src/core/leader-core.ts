@@ -1,4 +1,3 @@
-import type { NodeId } from "@coterie/host";
 import type {
   Entry,
   FetchEffect,
@@ -10,6 +9,7 @@ import type {
   SnapshotOrigin,
   StoredEffect,
 } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 import {
   type Heartbeat,
   type HeartbeatResponse,

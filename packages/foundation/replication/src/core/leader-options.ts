@@ -1,6 +1,7 @@
-import type { Host, NodeId } from "@coterie/host";
 import type { LogErrors } from "@coterie/log-engine";
 import type { Links } from "@coterie/log-engine/internal";
+import type { Host } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 
 /** Options that a group may set. Durations are in milliseconds, sizes in bytes. */
 export interface TuningOptions {

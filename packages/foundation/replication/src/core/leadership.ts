@@ -1,6 +1,6 @@
-import type { NodeId } from "@coterie/host";
 import { type Entry, EntryKind, type Members, sizeOf } from "@coterie/log-engine";
 import { anyFolder } from "@coterie/log-engine/internal";
+import type { NodeId } from "@coterie/ports";
 import { restartElectionTimer } from "./election/election-timeout.ts";
 import { transferToPreferred } from "./election/preferred-leader.ts";
 import { firstEntry, isObstructed } from "./folders/charter.ts";

@@ -1,5 +1,6 @@
-import type { NodeId, Random } from "@coterie/host";
 import { type LogCoreEffect, type LogEffect, Persistence, type RecoveredLog } from "@coterie/log-engine";
+import type { Random } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import { HardState, type Introduction } from "../gen/leader.ts";
 import { groupIdOf, logIdOf } from "./folders/charter.ts";
 import { startFounding } from "./folders/founding.ts";

@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import type { Members } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 
 /** A member's state for quiescence (quiescence.ts), in addition to the state in figure 2. */
 export class Quiescence {

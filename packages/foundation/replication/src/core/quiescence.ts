@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { HeartbeatResponse } from "../gen/leader.ts";
 import { isStillApplying } from "./election/backlog.ts";
 import { promiseEnd, restartElectionTimer } from "./election/election-timeout.ts";

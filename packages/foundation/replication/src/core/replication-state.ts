@@ -1,4 +1,3 @@
-import type { NodeId, Random } from "@coterie/host";
 import {
   Configuration,
   type Entry,
@@ -12,6 +11,8 @@ import {
   type RecoveredLog,
   type Role,
 } from "@coterie/log-engine";
+import type { Random } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import {
   type AppendRequest,
   type AppendResponse,

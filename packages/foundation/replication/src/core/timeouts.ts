@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { ReplicationState } from "./replication-state.ts";
 
 // `electionTimeoutMs` is the shortest timeout. A member waits longer on slow links, and after elections that have failed. Leases

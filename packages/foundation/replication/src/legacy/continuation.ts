@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import { isOnlyVoter } from "../core/membership/first-members.ts";
 import type { LeaderMessage, ReplicationState } from "../core/replication-state.ts";
 

@@ -1,6 +1,7 @@
-import { type Host, type NodeId, TimeoutError, type Wait } from "@coterie/host";
 import type { ConsensusErrors, ConsensusEvents } from "@coterie/log-engine";
-import { refuseUnknown } from "@coterie/node-kit";
+import { type Host, TimeoutError } from "@coterie/node-kit";
+import { refuseUnknown } from "@coterie/options";
+import type { NodeId, Wait } from "@coterie/ports";
 
 export const eventNames: Readonly<Record<keyof ConsensusEvents, true>> = {
   failed: true,

@@ -1,5 +1,6 @@
-import type { Host, NodeId } from "@coterie/host";
 import type { LeaderInspection } from "@coterie/log-engine";
+import type { Host } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 
 /** Tells the host's logger when a group's leader or voters change. */
 export class ChangeReports {

@@ -1,7 +1,14 @@
-import type { AllowUndefined, Host, NodeId } from "@coterie/host";
 import { Checks, type Consensus, type ConsensusHandle, type Protocol } from "@coterie/log-engine";
 import { type GroupMember, type Groups, LogFiller, openGroups } from "@coterie/log-engine/internal";
-import { type Chosen, chooseOptions, guarded, type OptionTable, refuseUnknown } from "@coterie/node-kit";
+import { guarded, type Host } from "@coterie/node-kit";
+import {
+  type AllowUndefined,
+  type Chosen,
+  chooseOptions,
+  type OptionTable,
+  refuseUnknown,
+} from "@coterie/options";
+import type { NodeId } from "@coterie/ports";
 import { type ConsensusProtocol, creatorOf, type MessageBody } from "../consensus-protocol.ts";
 import { TransferTurns } from "../core/election/preferred-leader.ts";
 import { checkHeartbeats } from "../core/leader-options.ts";

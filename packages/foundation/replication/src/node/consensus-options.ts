@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import { Checks, type FirstMembers, type LogOptions, limitsTable } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 import {
   defaultLeaderOptions,
   defaultTuning,

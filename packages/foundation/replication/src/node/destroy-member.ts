@@ -1,7 +1,7 @@
-import { type Host, nextOpening } from "@coterie/host";
 import type { Opened } from "@coterie/log-engine";
 import { destroyLog } from "@coterie/log-engine/internal";
-import { bytesCodec, ChannelInUseError } from "@coterie/transport";
+import { bytesCodec, type Host, nextOpening } from "@coterie/node-kit";
+import { ChannelInUseError } from "@coterie/transport";
 
 /**
  * Returns the `destroy` of a member that has just opened. `shared` destroys a group in a shared journal. The result rejects

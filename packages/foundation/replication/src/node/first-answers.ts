@@ -1,5 +1,5 @@
-import type { Clock, Wait } from "@coterie/host";
 import { endsWithin, sleepUntil } from "@coterie/node-kit";
+import type { Clock, Wait } from "@coterie/ports";
 
 /** A renewal takes a few round trips. If something blocks it, answers wait only this many election timeouts, and only once. */
 const holdTimeouts = 10;

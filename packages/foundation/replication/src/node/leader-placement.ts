@@ -1,7 +1,7 @@
-import type { Cancel, Channel, Host, NodeId } from "@coterie/host";
 import { type LeaderInspection, nextInstant } from "@coterie/log-engine";
 import { urgent } from "@coterie/log-engine/internal";
-import type { Transport } from "@coterie/transport";
+import type { Host } from "@coterie/node-kit";
+import type { Cancel, Channel, NodeId, Transport } from "@coterie/ports";
 import type { SuccessorHints } from "../core/leader-options.ts";
 import type { Choice, Lineup } from "../core/placement/lineups.ts";
 import { Placement } from "../core/placement/placement.ts";

@@ -1,5 +1,6 @@
-import { type Clock, type NodeId, type Wait, Waiting } from "@coterie/host";
 import { Checks, type ConsensusErrors } from "@coterie/log-engine";
+import { Waiting } from "@coterie/node-kit";
+import type { Clock, NodeId, Wait } from "@coterie/ports";
 import type { MessageBody } from "../consensus-protocol.ts";
 import type { LeaderCore } from "../core/leader-core.ts";
 import type { HandoverFailure } from "../core/replication-state.ts";

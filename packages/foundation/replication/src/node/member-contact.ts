@@ -1,6 +1,7 @@
-import type { Cancel, Channel, Host, NodeId } from "@coterie/host";
 import { type ConsensusEvents, nextInstant } from "@coterie/log-engine";
 import { linksOf } from "@coterie/log-engine/internal";
+import type { Host } from "@coterie/node-kit";
+import type { Cancel, Channel, NodeId } from "@coterie/ports";
 import type { MessageBody } from "../consensus-protocol.ts";
 import type { LeaderCore } from "../core/leader-core.ts";
 

@@ -1,5 +1,6 @@
-import type { Cancel, Host, NodeId } from "@coterie/host";
 import type { LeaderInspection } from "@coterie/log-engine";
+import type { Host } from "@coterie/node-kit";
+import type { Cancel, NodeId } from "@coterie/ports";
 
 export interface MemberHealthParts {
   readonly host: Pick<Host, "id" | "clock" | "health" | "warn">;

@@ -1,4 +1,3 @@
-import { Events, type Host, type NodeId, nextOpening, type Wait } from "@coterie/host";
 import {
   type ChangeOptions,
   CommittedLog,
@@ -20,6 +19,8 @@ import {
   type WriteTimes,
 } from "@coterie/log-engine";
 import { describeMember } from "@coterie/log-engine/internal";
+import { Events, type Host, nextOpening } from "@coterie/node-kit";
+import type { NodeId, Wait } from "@coterie/ports";
 import type { ConsensusProtocol, MessageBody } from "../consensus-protocol.ts";
 import { idsIn } from "../core/fingerprint.ts";
 import type { LeaderCore } from "../core/leader-core.ts";

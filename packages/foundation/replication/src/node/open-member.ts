@@ -1,7 +1,7 @@
-import type { Host } from "@coterie/host";
 import { bootstrap, Configuration, type Opened, openLog } from "@coterie/log-engine";
 import { groupsFolder } from "@coterie/log-engine/internal";
-import { refuseUnknown } from "@coterie/node-kit";
+import type { Host } from "@coterie/node-kit";
+import { refuseUnknown } from "@coterie/options";
 import { type ConsensusProtocol, creatorOf, type MessageBody } from "../consensus-protocol.ts";
 import { idsIn } from "../core/fingerprint.ts";
 import type { LeaderOptions } from "../core/leader-options.ts";

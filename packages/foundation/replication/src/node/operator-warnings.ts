@@ -1,6 +1,7 @@
-import type { Cancel, Channel, Host, NodeId } from "@coterie/host";
 import type { Configuration, FirstMembers } from "@coterie/log-engine";
 import { weightOf } from "@coterie/log-engine/internal";
+import type { Host } from "@coterie/node-kit";
+import type { Cancel, Channel, NodeId } from "@coterie/ports";
 
 /** An election takes a few election timeouts. If there is no leader after this many timeouts, something is wrong. */
 const timeoutsMax = 10;

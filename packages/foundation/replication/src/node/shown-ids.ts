@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 
 const copies: WeakMap<readonly NodeId[], readonly NodeId[]> = new WeakMap();
 

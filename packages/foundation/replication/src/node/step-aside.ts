@@ -1,5 +1,6 @@
-import type { Host, NodeId } from "@coterie/host";
 import { linksOf } from "@coterie/log-engine/internal";
+import type { Host } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { MessageBody } from "../consensus-protocol.ts";
 import type { LeaderCore } from "../core/leader-core.ts";
 

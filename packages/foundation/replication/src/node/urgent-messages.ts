@@ -1,5 +1,5 @@
-import type { Channel } from "@coterie/host";
 import { urgent } from "@coterie/log-engine/internal";
+import type { Channel } from "@coterie/ports";
 import type { MessageBody } from "../consensus-protocol.ts";
 import type { LeaderMessage } from "../core/replication-state.ts";
 

@@ -1,5 +1,5 @@
-import type { Host } from "@coterie/host";
 import { linksOf } from "@coterie/log-engine/internal";
+import type { Host } from "@coterie/node-kit";
 import type { OtherPriorities } from "../core/replication-state.ts";
 
 type WarningHost = Pick<Host, "id" | "clock" | "transport" | "warn">;

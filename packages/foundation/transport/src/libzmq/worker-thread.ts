@@ -1,5 +1,6 @@
 import { isMainThread } from "node:worker_threads";
-import { emitWarning, endsWithin, systemClock } from "@coterie/node-kit";
+import { endsWithin, systemClock } from "@coterie/node-kit";
+import { emitWarning } from "@coterie/options";
 import { closeObservers, observersEnded } from "./observe.ts";
 
 let warned = false;

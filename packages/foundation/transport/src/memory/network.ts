@@ -1,5 +1,5 @@
-import { type Closable, closable, refuseUnknown } from "@coterie/node-kit";
-import type { AllowUndefined } from "@coterie/options";
+import { type Closable, closable } from "@coterie/node-kit";
+import { type AllowUndefined, refuseUnknown } from "@coterie/options";
 import type { Channel, ChannelOptions, Codec, NodeId, SendOptions, Transport, Wait } from "@coterie/ports";
 import { isNodeId } from "@coterie/ports";
 import { Channels, type MessageSender, type OpenChannel } from "../channels.ts";

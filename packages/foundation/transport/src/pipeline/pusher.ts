@@ -1,8 +1,8 @@
-import { type Closable, closable, Fifo, refuseUnknown } from "@coterie/node-kit";
+import { type Closable, closable, Fifo } from "@coterie/node-kit";
 import { waitForRoom } from "@coterie/node-kit/internal";
 import { idsOf, requireDependencies, Sending } from "@coterie/node-kit/rpc";
 import { FastWriter, refuseAsyncCodec } from "@coterie/node-kit/wire";
-import type { AllowUndefined } from "@coterie/options";
+import { type AllowUndefined, refuseUnknown } from "@coterie/options";
 import type { Cancel, Clock, Codec, NodeId, Transport } from "@coterie/ports";
 import { InvalidOptionError, QueueFullError, TaskFailedError, TransportClosedError } from "../errors.ts";
 import { PipelineKind, PipelineMessage } from "../gen/pipeline.ts";

@@ -1,15 +1,8 @@
-import {
-  type Closable,
-  closable,
-  endsWithin,
-  refuseUnknown,
-  warnOfSetting,
-  withoutContext,
-} from "@coterie/node-kit";
+import { type Closable, closable, endsWithin, withoutContext } from "@coterie/node-kit";
 import { sendWhenRoom } from "@coterie/node-kit/internal";
 import { failureOf, idsOf, requireDependencies } from "@coterie/node-kit/rpc";
 import { checkDecoded, refuseAsyncCodec } from "@coterie/node-kit/wire";
-import type { AllowUndefined } from "@coterie/options";
+import { type AllowUndefined, refuseUnknown, warnOfSetting } from "@coterie/options";
 import type { Cancel, Clock, Codec, NodeId, Transport, Wait } from "@coterie/ports";
 import { InvalidOptionError } from "../errors.ts";
 import { PipelineKind, PipelineMessage } from "../gen/pipeline.ts";

@@ -1,7 +1,7 @@
-import { type Closable, closable, refuseUnknown, withoutContext } from "@coterie/node-kit";
+import { type Closable, closable, withoutContext } from "@coterie/node-kit";
 import { idsOf, requireDependencies } from "@coterie/node-kit/rpc";
 import { checkDecoded, refuseAsyncCodec } from "@coterie/node-kit/wire";
-import type { AllowUndefined } from "@coterie/options";
+import { type AllowUndefined, refuseUnknown } from "@coterie/options";
 import type { Cancel, Clock, Codec, NodeId, SendOptions, Transport } from "@coterie/ports";
 import { InvalidOptionError } from "../errors.ts";
 import { PublishKind, PublishMessage } from "../gen/publish.ts";

@@ -1,6 +1,7 @@
 import type { TLSSocket } from "node:tls";
-import { emitWarning, errorText } from "@coterie/node-kit";
+import { errorText } from "@coterie/node-kit";
 import { CertificateWatch, type Pems, pemFiles } from "@coterie/node-kit/certificates";
+import { emitWarning } from "@coterie/options";
 import type { Clock } from "@coterie/ports";
 import { InvalidOptionError } from "../errors.ts";
 import type { CertificateOptions } from "../options.ts";

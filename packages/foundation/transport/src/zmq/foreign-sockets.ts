@@ -1,4 +1,4 @@
-import { emitWarning } from "@coterie/node-kit";
+import { emitWarning } from "@coterie/options";
 import type { NodeId } from "@coterie/ports";
 
 /** How a connection has shown that it speaks another protocol. */

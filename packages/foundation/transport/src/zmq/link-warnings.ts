@@ -1,4 +1,5 @@
-import { emitWarning, errorText } from "@coterie/node-kit";
+import { errorText } from "@coterie/node-kit";
+import { emitWarning } from "@coterie/options";
 import type { NodeId } from "@coterie/ports";
 
 const reportedMax = 1_000;

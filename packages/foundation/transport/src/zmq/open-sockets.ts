@@ -1,5 +1,6 @@
 import { isIP } from "node:net";
-import { errorText, warnOfSetting } from "@coterie/node-kit";
+import { errorText } from "@coterie/node-kit";
+import { warnOfSetting } from "@coterie/options";
 import { InvalidOptionError } from "../errors.ts";
 import type { ZmqSettings } from "../options.ts";
 import { sharedKeysOf } from "../security/keys.ts";

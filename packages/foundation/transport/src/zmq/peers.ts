@@ -1,4 +1,4 @@
-import { emitWarning } from "@coterie/node-kit";
+import { emitWarning } from "@coterie/options";
 import type { LinkStatus, NodeId } from "@coterie/ports";
 import { forgetTicks } from "../link/incoming.ts";
 import { PeerLocation } from "../link/peer-location.ts";

@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { lstatSync, renameSync } from "node:fs";
-import { emitWarning, errorText } from "@coterie/node-kit";
+import { errorText } from "@coterie/node-kit";
+import { emitWarning } from "@coterie/options";
 
 /** The file of a listening Unix socket. Node.js removes its path on closing, even if a successor listens there by then. */
 export class SocketFile {

@@ -1,4 +1,4 @@
-import { divertWarnings } from "@coterie/node-kit";
+import { divertWarnings } from "@coterie/options";
 import test from "ava";
 import {
   callGroup,

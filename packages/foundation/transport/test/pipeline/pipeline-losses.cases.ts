@@ -1,5 +1,5 @@
 // What a pusher does with tasks that are lost, late or refused.
-import { divertWarnings } from "@coterie/node-kit";
+import { divertWarnings } from "@coterie/options";
 import { outcomeOf } from "@coterie/test-support";
 import { createPusher, createWorker } from "@coterie/transport";
 import test from "ava";

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { connect } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { divertWarnings } from "@coterie/node-kit";
+import { divertWarnings } from "@coterie/options";
 import { keysFromSecret, type ZmqTransportOptions } from "@coterie/transport";
 import test, { type ExecutionContext } from "ava";
 import { Dealer, Pull, Push, Request, Subscriber } from "zeromq";

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { CommitEffect } from "./effects.ts";
 import type { Site, TransactionId } from "./transaction-id.ts";
 

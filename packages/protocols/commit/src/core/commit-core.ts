@@ -1,4 +1,5 @@
-import type { Core, NodeId } from "@coterie/host";
+import type { Core } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { LogRecord, Message } from "../gen/commit.ts";
 import { type Arbiters, quorumOf } from "./arbiters.ts";
 import { DeciderAges } from "./decider-ages.ts";

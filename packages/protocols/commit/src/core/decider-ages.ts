@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { Permission } from "./arbiters.ts";
 import { type CommitEffect, sendTo } from "./effects.ts";
 import { startOf, type TransactionId } from "./transaction-id.ts";

@@ -1,4 +1,5 @@
-import type { Effect, NodeId } from "@coterie/host";
+import type { Effect } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { LogRecord, Message } from "../gen/commit.ts";
 import type { Ending } from "./outcome.ts";
 import type { Site, TransactionId } from "./transaction-id.ts";

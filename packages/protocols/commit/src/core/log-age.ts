@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import { originOf, type TransactionId } from "./transaction-id.ts";
 
 /** Identifies a node's log. A node cannot tell whether it has had another before: a replaced folder looks like a first one. */

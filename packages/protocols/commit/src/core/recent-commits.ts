@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import { deleteOldest } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import { getOrCreate } from "./maps.ts";
 import { originOf, type Site, siteKey, siteOf, type TransactionId } from "./transaction-id.ts";
 

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 
 /** Unique id of a transaction, `node:log:time:number`: the coordinator's node and log, the start time and a serial number. */
 export type TransactionId = string;

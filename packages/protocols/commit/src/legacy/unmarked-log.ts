@@ -1,5 +1,6 @@
 // A coordinator's log of 1.x has a name and a time, but no `Identity`.
-import type { Host, NodeId } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import { originOf, startOf, type TransactionId } from "../core/transaction-id.ts";
 import type { Identity } from "../gen/commit.ts";
 

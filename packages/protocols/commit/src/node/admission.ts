@@ -1,4 +1,5 @@
-import { type Clock, OptionError } from "@coterie/host";
+import { OptionError } from "@coterie/options";
+import type { Clock } from "@coterie/ports";
 import { getOrCreate } from "../core/maps.ts";
 import { startOf, type TransactionId } from "../core/transaction-id.ts";
 import { overtakeMs } from "../participants/connection-queue.ts";

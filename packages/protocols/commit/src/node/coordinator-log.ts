@@ -1,5 +1,6 @@
-import { type Cancel, FastWriter, type Host } from "@coterie/host";
-import { journalExtent } from "@coterie/node-kit";
+import { type Host, journalExtent } from "@coterie/node-kit";
+import { FastWriter } from "@coterie/node-kit/wire";
+import type { Cancel } from "@coterie/ports";
 import { diskRoomOf, openRecordJournal, type RecordJournal } from "@coterie/storage";
 import { setLimited } from "../core/maps.ts";
 import { hasCommit, listOf, noCommits, type RecentCommits, rememberCommit } from "../core/recent-commits.ts";

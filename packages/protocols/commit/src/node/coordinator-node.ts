@@ -1,18 +1,15 @@
 import {
   BusyError,
-  type Channel,
   type Driver,
   drive,
   Events,
   type Host,
-  type NodeId,
-  OptionError,
   StoppedError,
   TimeoutError,
-  type Wait,
   Waiting,
-} from "@coterie/host";
-import type { Chosen } from "@coterie/node-kit";
+} from "@coterie/node-kit";
+import { type Chosen, OptionError } from "@coterie/options";
+import type { Channel, NodeId, Wait } from "@coterie/ports";
 import type { CommitCore } from "../core/commit-core.ts";
 import type { OwnEffect, StepState } from "../core/effects.ts";
 import { getOrCreate } from "../core/maps.ts";

@@ -1,4 +1,4 @@
-import type { NodeId, Wait } from "@coterie/host";
+import type { NodeId, Wait } from "@coterie/ports";
 import type { Ending } from "../core/outcome.ts";
 import type { Site, TransactionId } from "../core/transaction-id.ts";
 import type { InDoubt } from "../core/two-phase/participants-core.ts";

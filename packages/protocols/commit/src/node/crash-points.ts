@@ -1,4 +1,5 @@
-import type { Channel, Host, NodeId } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
+import type { Channel, NodeId } from "@coterie/ports";
 import type { Message } from "../gen/commit.ts";
 
 /**

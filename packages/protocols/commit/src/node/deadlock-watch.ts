@@ -1,4 +1,4 @@
-import type { Host } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
 import { type Site, siteKey, siteOf, startOf } from "../core/transaction-id.ts";
 import { closesCycle, type Edge, type Resource, stuckEdges } from "../core/wait-for-graph.ts";
 import { ConflictError } from "../errors.ts";

@@ -1,5 +1,6 @@
-import { type Host, type NodeId, TimeoutError } from "@coterie/host";
 import type { Consensus } from "@coterie/log-engine";
+import { type Host, TimeoutError } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { DecisionCommand } from "../core/replicated/decision-machine.ts";
 import type { DecisionLog } from "../options.ts";
 import { whenRestored } from "../participants/replicated/restored-warning.ts";

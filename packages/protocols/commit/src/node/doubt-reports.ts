@@ -1,5 +1,4 @@
-import type { Host } from "@coterie/host";
-import { errorText } from "@coterie/node-kit";
+import { errorText, type Host } from "@coterie/node-kit";
 import type { DoubtCause } from "../core/effects.ts";
 import { isTakeover } from "../core/transaction-id.ts";
 import type { InDoubt } from "../core/two-phase/participants-core.ts";

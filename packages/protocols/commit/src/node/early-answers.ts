@@ -4,7 +4,7 @@
 //                             updateAwaitedCommits   updateAwaitedCommits
 //                             forgetUnlessDecided
 //   later                       unconfirmed, delayOperations ......... its operations start
-import type { Host } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
 import { getOrCreate } from "../core/maps.ts";
 import { type Site, siteKey, type TransactionId } from "../core/transaction-id.ts";
 import { keyValueSession, withPlainValue } from "../participants/key-values/key-value-session.ts";

@@ -1,4 +1,5 @@
-import type { Host, NodeId } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import { haveSameNodes } from "../core/paxos-commit/acceptor-lists.ts";
 import type { Identity } from "../gen/commit.ts";
 

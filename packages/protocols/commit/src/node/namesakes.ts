@@ -1,4 +1,5 @@
-import { type Host, OptionError } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
 import type { Participant, Target } from "../participants/participant.ts";
 import { reporterOf } from "../participants/waits.ts";
 

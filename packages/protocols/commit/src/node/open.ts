@@ -1,5 +1,6 @@
-import { type AllowUndefined, type Closable, type Host, type NodeId, nextOpening } from "@coterie/host";
-import { closable, requireHost } from "@coterie/node-kit";
+import { type Closable, closable, type Host, nextOpening, requireHost } from "@coterie/node-kit";
+import type { AllowUndefined } from "@coterie/options";
+import type { NodeId } from "@coterie/ports";
 import { diskRoomOf } from "@coterie/storage";
 import { CommitCore } from "../core/commit-core.ts";
 import { mayBeForgotten } from "../core/recent-commits.ts";

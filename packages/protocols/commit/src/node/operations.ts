@@ -1,6 +1,8 @@
-import { jsonCodec, type NodeId, OptionError } from "@coterie/host";
 import { within } from "@coterie/node-kit";
-import { createRpc, type Method, type Rpc } from "@coterie/transport";
+import { createRpc, type Method, type Rpc } from "@coterie/node-kit/rpc";
+import { jsonCodec } from "@coterie/node-kit/wire";
+import { OptionError } from "@coterie/options";
+import type { NodeId } from "@coterie/ports";
 import { type Site, siteKey, siteOf, type TransactionId } from "../core/transaction-id.ts";
 import { ConflictError, EndedError, UnavailableError } from "../errors.ts";
 import { type KeyValueOperation, withPlainValue } from "../participants/key-values/key-value-session.ts";

@@ -1,5 +1,5 @@
-import type { Channel, Host, NodeId } from "@coterie/host";
-import { allowingForLinks } from "@coterie/node-kit";
+import { allowingForLinks, type Host } from "@coterie/node-kit";
+import type { Channel, NodeId } from "@coterie/ports";
 
 const partnersMax = 64;
 const measureEveryMs = 1_000;

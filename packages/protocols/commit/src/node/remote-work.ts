@@ -1,6 +1,8 @@
-import { type Host, jsonCodec, type NodeId, OptionError } from "@coterie/host";
-import { within } from "@coterie/node-kit";
-import type { Method, Rpc } from "@coterie/transport";
+import { type Host, within } from "@coterie/node-kit";
+import type { Method, Rpc } from "@coterie/node-kit/rpc";
+import { jsonCodec } from "@coterie/node-kit/wire";
+import { OptionError } from "@coterie/options";
+import type { NodeId } from "@coterie/ports";
 import type { CommitCore } from "../core/commit-core.ts";
 import { type Site, siteKey, type TransactionId } from "../core/transaction-id.ts";
 import { keyOf } from "../core/two-phase/branches.ts";

@@ -1,4 +1,5 @@
-import { type Clock, OptionError } from "@coterie/host";
+import { OptionError } from "@coterie/options";
+import type { Clock } from "@coterie/ports";
 import type { TransactionId } from "../core/transaction-id.ts";
 import { EndedError } from "../errors.ts";
 import { type BeforeVote, withBeforeVote } from "../participants/before-vote.ts";

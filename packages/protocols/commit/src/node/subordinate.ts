@@ -1,5 +1,6 @@
-import { type NodeId, OptionError } from "@coterie/host";
 import { isError } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
+import type { NodeId } from "@coterie/ports";
 import type { Ending } from "../core/outcome.ts";
 import { originOf, type Site, siteKey, type TransactionId } from "../core/transaction-id.ts";
 import type { CoordinatorCore } from "../core/two-phase/coordinator-core.ts";

@@ -1,5 +1,4 @@
-import type { Host } from "@coterie/host";
-import { errorText, isError } from "@coterie/node-kit";
+import { errorText, type Host, isError } from "@coterie/node-kit";
 import type { Task } from "../core/effects.ts";
 import type { ParticipantsCore } from "../core/two-phase/participants-core.ts";
 import { LostError } from "../errors.ts";

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { StepState } from "../core/effects.ts";
 import type { TransactionId } from "../core/transaction-id.ts";
 

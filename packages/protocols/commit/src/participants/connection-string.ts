@@ -1,4 +1,4 @@
-import { OptionError } from "@coterie/host";
+import { OptionError } from "@coterie/options";
 
 /** Throws `OptionError` for a connection string in place of a pool. The general check of options would print its password. */
 export function refuseConnectionString(call: string, options: unknown): void {

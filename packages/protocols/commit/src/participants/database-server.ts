@@ -1,5 +1,4 @@
-import { type Host, sleep, TimeoutError } from "@coterie/host";
-import { within } from "@coterie/node-kit";
+import { type Host, sleep, TimeoutError, within } from "@coterie/node-kit";
 
 export const ignore = (): void => {};
 

@@ -1,5 +1,5 @@
 // Carries the queries of libraries such as Drizzle to a participant, and the driver's complete results back.
-import { OptionError } from "@coterie/host";
+import { OptionError } from "@coterie/options";
 import { beforeVoteOf } from "./before-vote.ts";
 import { countExplicitLocks } from "./explicit-locks.ts";
 import type { Perform } from "./participant.ts";

@@ -1,4 +1,5 @@
-import type { Host, NodeId } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { Site, TransactionId } from "../core/transaction-id.ts";
 
 /** Carries out one operation of a transaction at its participant, on any node. */

@@ -1,5 +1,5 @@
-import { type NodeId, sleep, TimeoutError } from "@coterie/host";
-import { within } from "@coterie/node-kit";
+import { sleep, TimeoutError, within } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { TransactionId } from "../core/transaction-id.ts";
 import type { Edge } from "../core/wait-for-graph.ts";
 import { pauseMs } from "./database-server.ts";

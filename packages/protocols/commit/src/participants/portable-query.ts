@@ -1,6 +1,6 @@
 // Keeps the values of a query as they were at its call, and carries values and rows to another node unchanged.
 import { base64Decode, base64Encode } from "@bufbuild/protobuf/wire";
-import { OptionError } from "@coterie/host";
+import { OptionError } from "@coterie/options";
 import { values as valueCodec } from "@coterie/state-machine";
 import { countExplicitLocks } from "./explicit-locks.ts";
 import type { Perform } from "./participant.ts";

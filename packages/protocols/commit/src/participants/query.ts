@@ -1,4 +1,4 @@
-import { OptionError } from "@coterie/host";
+import { OptionError } from "@coterie/options";
 import { receivedQuery } from "./portable-query.ts";
 import type { PostgresOperation } from "./postgres/postgres-session.ts";
 

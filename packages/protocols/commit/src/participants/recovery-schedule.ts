@@ -1,4 +1,4 @@
-import type { Host } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
 import { originOf, type TransactionId } from "../core/transaction-id.ts";
 import type { ParticipantHost, PreparedTransaction } from "./participant.ts";
 import { PeerWarning } from "./takeover/peer-warning.ts";

@@ -1,5 +1,5 @@
 // What participants tell coordinators about waiting transactions. Field names are part of the wire format.
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import { crc32 } from "@coterie/storage";
 import type { TransactionId } from "../core/transaction-id.ts";
 import { type Edge, type Resource, rootFinder } from "../core/wait-for-graph.ts";

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import { firstWhere } from "@coterie/state-machine";
 import type { Contact } from "../gen/dht.ts";
 import { type Identifier, identifierOf } from "./identifiers.ts";

@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import type { LateAnswers } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 
 /** Called with the reply, or with undefined after the last timeout. A late reply may still follow. */
 type Settle<Answer> = (answer: Answer | undefined, now: number) => void;

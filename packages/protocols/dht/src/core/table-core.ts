@@ -1,6 +1,6 @@
 import type { HybridClock } from "@coterie/clocks";
-import type { Core, NodeId } from "@coterie/host";
-import type { LateAnswers } from "@coterie/node-kit";
+import type { Core, LateAnswers } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { Contact, DhtRecord } from "../gen/dht.ts";
 import type { CallRules, QuorumCall } from "./calls/quorum-call.ts";
 import type { LinkRate } from "./calls/write-backlog.ts";

@@ -1,5 +1,5 @@
-import { OptionError, type Wait } from "@coterie/host";
-import { refuseUnknown } from "@coterie/node-kit";
+import { OptionError, refuseUnknown } from "@coterie/options";
+import type { Wait } from "@coterie/ports";
 
 const names = ["timeoutMs", "signal"] as const;
 const further: Readonly<Record<string, readonly string[]>> = { put: ["seen", "ttlMs"], delete: ["seen"] };

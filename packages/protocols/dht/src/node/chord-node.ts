@@ -1,18 +1,18 @@
 import {
-  type Channel,
   type Closable,
+  closable,
   type Driver,
   drive,
   type Host,
-  type NodeId,
+  LateAnswers,
   nextOpening,
-  OptionError,
   processIdOf,
+  requireHost,
   TimeoutError,
-  type Wait,
   Waiting,
-} from "@coterie/host";
-import { type Chosen, chooseOptions, closable, LateAnswers, requireHost } from "@coterie/node-kit";
+} from "@coterie/node-kit";
+import { type Chosen, chooseOptions, OptionError } from "@coterie/options";
+import type { Channel, NodeId, Wait } from "@coterie/ports";
 import { ChordCore, type ChordOwn } from "../core/chord/chord-core.ts";
 import { type Identifier, identifierBits, identifierOf } from "../core/identifiers.ts";
 import type { Neighbours } from "../core/placement/ring-placement.ts";

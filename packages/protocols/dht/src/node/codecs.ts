@@ -1,4 +1,4 @@
-import { type Codec, isNodeId } from "@coterie/host";
+import { type Codec, isNodeId } from "@coterie/ports";
 import { identifierBits, identifierOf } from "../core/identifiers.ts";
 import { siblingsIn } from "../core/storage/siblings.ts";
 import {

@@ -1,4 +1,4 @@
-import type { MetricsDescription } from "@coterie/host";
+import type { MetricsDescription } from "@coterie/node-kit";
 
 /** A table on a ring and a Kademlia table each have some of these values. */
 export const tableDescription: MetricsDescription = {

@@ -1,5 +1,6 @@
-import { type Closable, type Host, type NodeId, OptionError } from "@coterie/host";
-import { closable, type OptionTable, refuseAsync, requireHost, syncResult } from "@coterie/node-kit";
+import { type Closable, closable, type Host, requireHost } from "@coterie/node-kit";
+import { OptionError, type OptionTable, refuseAsync, syncResult } from "@coterie/options";
+import type { NodeId } from "@coterie/ports";
 import { DhtCore, type DhtCoreOptions } from "../core/dht-core.ts";
 import type { Identifier } from "../core/identifiers.ts";
 import { placementByMembers } from "../core/placement/member-placement.ts";

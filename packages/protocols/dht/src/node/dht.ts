@@ -1,4 +1,4 @@
-import type { NodeId, Wait } from "@coterie/host";
+import type { NodeId, Wait } from "@coterie/ports";
 import type { Identifier } from "../core/identifiers.ts";
 import type { Neighbours } from "../core/placement/ring-placement.ts";
 import type { Route } from "../core/table-core.ts";

@@ -1,5 +1,5 @@
-import { type Closable, type Host, sleep } from "@coterie/host";
-import { closable, type OptionTable, requireHost } from "@coterie/node-kit";
+import { type Closable, closable, type Host, requireHost, sleep } from "@coterie/node-kit";
+import type { OptionTable } from "@coterie/options";
 import { KademliaCore } from "../core/kademlia/kademlia-core.ts";
 import type { KademliaMessage } from "../gen/dht.ts";
 import { type KademliaOptions, kademliaTable, tableSettings } from "../options.ts";

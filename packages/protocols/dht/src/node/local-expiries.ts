@@ -1,4 +1,4 @@
-import type { Codec } from "@coterie/host";
+import type { Codec } from "@coterie/ports";
 import { lacksExpiry, ttlMsMax } from "../core/storage/expiry.ts";
 import type { DhtMessage, Entry, KademliaMessage } from "../gen/dht.ts";
 

@@ -1,15 +1,18 @@
 import {
   BusyError,
   type Closable,
+  closable,
   type Driver,
   drive,
+  guarded,
+  HoldingChannel,
   type Host,
-  type NodeId,
   nextOpening,
-  OptionError,
   processIdOf,
-} from "@coterie/host";
-import { closable, guarded, HoldingChannel, requireHost } from "@coterie/node-kit";
+  requireHost,
+} from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
+import type { NodeId } from "@coterie/ports";
 import { checkedDelay } from "../callbacks.ts";
 import { type Delivery, MulticastCore } from "../core/multicast/multicast-core.ts";
 import { ValueTooLargeError } from "../errors.ts";

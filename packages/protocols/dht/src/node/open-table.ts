@@ -1,15 +1,8 @@
 import { createHybridClock, hybridStamp } from "@coterie/clocks";
-import {
-  type Channel,
-  type Codec,
-  FastWriter,
-  type Host,
-  type NodeId,
-  nextOpening,
-  OptionError,
-  processIdOf,
-} from "@coterie/host";
-import { type Chosen, guarded, journalExtent, LateAnswers, syncResult } from "@coterie/node-kit";
+import { guarded, type Host, journalExtent, LateAnswers, nextOpening, processIdOf } from "@coterie/node-kit";
+import { FastWriter } from "@coterie/node-kit/wire";
+import { type Chosen, OptionError, syncResult } from "@coterie/options";
+import type { Channel, Codec, NodeId } from "@coterie/ports";
 import { type CompactingJournal, diskRoomOf, openCompactingJournal } from "@coterie/storage";
 import type { Merge } from "../core/storage/entry.ts";
 import { mergeUndeleted } from "../core/storage/merged-values.ts";

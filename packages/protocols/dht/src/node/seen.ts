@@ -1,5 +1,5 @@
 import { base64Decode, base64Encode } from "@bufbuild/protobuf/wire";
-import { OptionError } from "@coterie/host";
+import { OptionError } from "@coterie/options";
 import { identifierOf } from "../core/identifiers.ts";
 import { contextOf } from "../core/storage/siblings.ts";
 import { Context, type Siblings } from "../gen/dht.ts";

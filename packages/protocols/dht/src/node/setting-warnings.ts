@@ -1,4 +1,4 @@
-import type { Host } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
 import type { Entry } from "../gen/dht.ts";
 import type { WireLimits } from "./codecs.ts";
 

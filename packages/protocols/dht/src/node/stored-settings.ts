@@ -1,5 +1,6 @@
 // Refuses a start whose options do not fit what the table's folder holds.
-import { type Host, OptionError } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
 import type { Replica } from "../core/storage/replica.ts";
 import { AwayTooLongError } from "../errors.ts";
 import type { WireLimits } from "./codecs.ts";

@@ -1,5 +1,6 @@
-import { type NodeId, OptionError } from "@coterie/host";
-import { guarded, refuseAsync, syncResult } from "@coterie/node-kit";
+import { guarded } from "@coterie/node-kit";
+import { OptionError, refuseAsync, syncResult } from "@coterie/options";
+import type { NodeId } from "@coterie/ports";
 
 /**
  * Returns a function that returns the members. If the given function throws or returns an invalid value, the last valid members

@@ -1,5 +1,5 @@
 import { BusyError, type NodeId } from "@coterie/host";
-import { divertWarnings } from "@coterie/node-kit";
+import { divertWarnings } from "@coterie/options";
 import { collectionSizes, jsonCodec, World, type WorldOptions } from "@coterie/simulation";
 import test from "ava";
 import { identifierOf } from "../../src/core/identifiers.ts";

@@ -1,4 +1,4 @@
-import { divertWarnings } from "@coterie/node-kit";
+import { divertWarnings } from "@coterie/options";
 import { jsonCodec, World } from "@coterie/simulation";
 import test from "ava";
 import { createChord, createDht, createKademlia, createMulticast, OptionError } from "../../src/index.ts";

@@ -1,4 +1,4 @@
-import type { LinkStatus, NodeId, Transport } from "@coterie/host";
+import type { LinkStatus, NodeId, Transport } from "@coterie/ports";
 
 /** What the transport has measured for a peer. Some transports measure nothing. */
 export type Links = (peer: NodeId) => LinkStatus | undefined;

@@ -1,5 +1,5 @@
 import { murmur3 } from "@coterie/hashing";
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 
 /**
  * The neighbours of `self` in an overlay that every node computes from the same list of members. The members are arranged on

@@ -1,4 +1,5 @@
-import type { NodeId, Random } from "@coterie/host";
+import type { Random } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 
 /**
  * The nodes that a protocol may send to: a list, or a function that is called each time, such as `() => members.alive().map(({

@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import { isStalled } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { Links } from "./links.ts";
 
 const peerBytesMax = 64 * 1_024;

@@ -1,6 +1,7 @@
 // Checks the results of the application's functions.
-import type { Codec, NodeId } from "@coterie/host";
-import { refuseAsync, syncResult } from "@coterie/node-kit";
+
+import { refuseAsync, syncResult } from "@coterie/options";
+import type { Codec, NodeId } from "@coterie/ports";
 import type { Peers } from "../core/peers.ts";
 import { OptionError } from "../errors.ts";
 

@@ -1,4 +1,4 @@
-import type { Codec } from "@coterie/host";
+import type { Codec } from "@coterie/ports";
 import type { Item } from "../core/dissemination/dissemination-core.ts";
 import type { Flooded } from "../core/dissemination/flooding-core.ts";
 import type { TreeMessage } from "../core/dissemination/plumtree-core.ts";

@@ -1,4 +1,4 @@
-import type { MetricsDescription } from "@coterie/host";
+import type { MetricsDescription } from "@coterie/node-kit";
 
 /** Rumors, flooding and Plumtree each have some of these values. */
 export const channelDescription: MetricsDescription = {

@@ -1,5 +1,5 @@
-import type { Channel, Core, Send } from "@coterie/host";
-import { guarded } from "@coterie/node-kit";
+import { type Core, guarded, type Send } from "@coterie/node-kit";
+import type { Channel } from "@coterie/ports";
 
 /** Hands the unsent messages of a closing core to the transport, and drops its other effects. */
 export function sendLastMessages<Message>(

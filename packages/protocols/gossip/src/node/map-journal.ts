@@ -1,6 +1,6 @@
 // Opens a map's journal, and decides which of its records to restore.
-import { FastWriter, type Host } from "@coterie/host";
-import { journalExtent } from "@coterie/node-kit";
+import { type Host, journalExtent } from "@coterie/node-kit";
+import { FastWriter } from "@coterie/node-kit/wire";
 import { openCompactingJournal } from "@coterie/storage";
 import { ReplicaRecord } from "../gen/replica.ts";
 import { convertJournal, isUndotted } from "../legacy/undotted-journal.ts";

@@ -1,19 +1,19 @@
 import { hybridStamp } from "@coterie/clocks";
 import {
-  type AllowUndefined,
-  type Channel,
   type Closable,
+  closable,
   type Driver,
   drive,
   Events,
   type Host,
   nextOpening,
   type Opening,
-  type Wait,
+  requireHost,
   type WaitFailures,
   Waiting,
-} from "@coterie/host";
-import { closable, emitWarning, refuseUnknown, requireHost } from "@coterie/node-kit";
+} from "@coterie/node-kit";
+import { type AllowUndefined, emitWarning, refuseUnknown } from "@coterie/options";
+import type { Channel, Wait } from "@coterie/ports";
 import type { CompactingJournal } from "@coterie/storage";
 import { linksOf } from "../core/links.ts";
 import { type Doubts, MapCore, type MapMessage, type MapOwn, type Mismatch } from "../core/map/map-core.ts";

@@ -1,5 +1,6 @@
 // Lets the maps of a host find the neighbors of its membership. A program with only a map does not load the membership.
-import type { Host, NodeId, Random } from "@coterie/host";
+import type { Host, Random } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import { listOf, type Peers } from "../core/peers.ts";
 
 /** What a running membership tells the maps of its host. No list includes the host itself. */

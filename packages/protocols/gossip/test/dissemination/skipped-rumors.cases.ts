@@ -1,4 +1,5 @@
-import { type LinkStatus, seededRandom } from "@coterie/host";
+import { seededRandom } from "@coterie/host";
+import type { LinkStatus } from "@coterie/ports";
 import { jsonCodec, World } from "@coterie/simulation";
 import test from "ava";
 import {

@@ -1,4 +1,5 @@
-import { type Host, type NodeId, type Send, seededRandom, withHost } from "@coterie/host";
+import { type Host, type NodeId, seededRandom, withHost } from "@coterie/host";
+import type { Send } from "@coterie/node-kit";
 import { simulate, World } from "@coterie/simulation";
 import test from "ava";
 import { suite } from "../../simulation/gossip-map-members.suite.ts";

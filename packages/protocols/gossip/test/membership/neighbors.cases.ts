@@ -1,4 +1,5 @@
-import { type NodeId, type SendOptions, seededRandom, type Transport } from "@coterie/host";
+import { type NodeId, seededRandom, type Transport } from "@coterie/host";
+import type { SendOptions } from "@coterie/ports";
 import test from "ava";
 import { Members, type MembersOptions } from "../../simulation/members.ts";
 import { ReplyTimes } from "../../src/core/failure-detector/reply-times.ts";

@@ -1,4 +1,4 @@
-import { chooseOptions } from "@coterie/node-kit";
+import { chooseOptions } from "@coterie/options";
 import test from "ava";
 import * as fc from "fast-check";
 import { LocalHealth } from "../../src/core/failure-detector/local-health.ts";

@@ -3,7 +3,7 @@ import { writeFileSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
 import { type Host, systemClock, type Wait } from "@coterie/host";
-import { divertWarnings } from "@coterie/node-kit";
+import { divertWarnings } from "@coterie/options";
 import { temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { addressesOfSeed, isSeed, withSeedLookup } from "../../src/index.ts";

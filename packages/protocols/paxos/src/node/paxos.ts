@@ -1,4 +1,3 @@
-import type { AllowUndefined, Host, Wait } from "@coterie/host";
 import type {
   Consensus,
   ConsensusEvents,
@@ -8,6 +7,9 @@ import type {
   GroupsStatus,
 } from "@coterie/log-engine";
 import { beginGroup } from "@coterie/log-engine/internal";
+import type { Host } from "@coterie/node-kit";
+import type { AllowUndefined } from "@coterie/options";
+import type { Disk, Wait } from "@coterie/ports";
 import {
   type ConsensusGroups,
   type ConsensusGroupsHandle,
@@ -21,7 +23,6 @@ import {
   recoverGroups as recoverGroupsOf,
   recoverQuorum as recoverQuorumOf,
 } from "@coterie/replication";
-import type { Disk } from "@coterie/storage";
 import { ballotStep } from "../core/log/ballots.ts";
 import { PaxosCore } from "../core/log/paxos-core.ts";
 import type { Body } from "../core/log/state.ts";

@@ -1,4 +1,5 @@
-import type { Host, NodeId } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import { type AtomicFile, openAtomicFile } from "@coterie/storage";
 import { charterOf, firstSeat, seatOfCopy } from "../core/synod/seat.ts";
 import { OptionError } from "../errors.ts";

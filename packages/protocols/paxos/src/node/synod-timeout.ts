@@ -1,4 +1,5 @@
-import type { Host, NodeId } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import { TimeoutError } from "../errors.ts";
 
 /** This node did not learn a chosen value in time. */

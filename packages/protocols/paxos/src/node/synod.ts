@@ -1,23 +1,16 @@
+import { Checks } from "@coterie/log-engine";
 import {
-  type AllowUndefined,
-  type Channel,
   type Closable,
+  closable,
   type Driver,
   drive,
   type Host,
-  type MetricsDescription,
-  type Wait,
-  Waiting,
-} from "@coterie/host";
-import { Checks } from "@coterie/log-engine";
-import {
-  type Chosen,
-  closable,
   LateAnswers,
-  refuseAsync,
-  refuseUnknown,
-  syncResult,
+  type MetricsDescription,
+  Waiting,
 } from "@coterie/node-kit";
+import { type AllowUndefined, type Chosen, refuseAsync, refuseUnknown, syncResult } from "@coterie/options";
+import type { Channel, Wait } from "@coterie/ports";
 import { bytes as raw } from "@coterie/state-machine";
 import { type OwnEffect, quorumsText, SynodCore } from "../core/synod/synod-core.ts";
 import { OptionError, StoppedError, ValueTooLargeError } from "../errors.ts";

@@ -1,5 +1,5 @@
-import { Members } from "@coterie/log-engine";
 import { candidate, ids, kind, tell, testPromises } from "@coterie/consensus-suites/test/promises";
+import { Members } from "@coterie/log-engine";
 import test from "ava";
 import { ballotOf, ballotStep, nextBallot } from "../../src/core/log/ballots.ts";
 import { Cores, commands } from "../support/cores.ts";

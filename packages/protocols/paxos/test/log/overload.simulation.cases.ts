@@ -1,6 +1,6 @@
+import { burst, kinds, linkOf, loadedGroup } from "@coterie/consensus-suites/test/loaded-group";
 import { SendWindow } from "@coterie/log-engine/internal";
 import { createRaft } from "@coterie/raft";
-import { burst, kinds, linkOf, loadedGroup } from "@coterie/consensus-suites/test/loaded-group";
 import { calmNetwork } from "@coterie/simulation";
 import test from "ava";
 import { createPaxos } from "../../src/index.ts";

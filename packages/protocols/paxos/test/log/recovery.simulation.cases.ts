@@ -1,6 +1,6 @@
+import type { RegistersMember } from "@coterie/consensus-suites";
 import type { Host } from "@coterie/host";
 import { type Command, Registers } from "@coterie/log-engine/contract";
-import type { RegistersMember } from "@coterie/consensus-suites";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { ballotOf } from "../../src/core/log/ballots.ts";

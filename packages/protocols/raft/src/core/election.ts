@@ -1,7 +1,16 @@
-import type { NodeId } from "@coterie/host";
 import { votersExcept } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
+import {
+  becomeFollower,
+  becomeLeader,
+  countVotes,
+  giveWay,
+  hasVotedFor,
+  type MemberState,
+  mayCampaign,
+  restartElectionTimer,
+} from "@coterie/replication";
 import type { Message, VoteRequest, VoteResponse } from "../gen/raft.ts";
-import { becomeFollower, becomeLeader, countVotes, giveWay, hasVotedFor, mayCampaign, type MemberState, restartElectionTimer } from "@coterie/replication";
 
 // Leader election (§5.2). The election timeout is drawn in election-timeout.ts.
 

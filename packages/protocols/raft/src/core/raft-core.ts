@@ -1,5 +1,14 @@
-import type { NodeId, Random } from "@coterie/host";
 import type { RecoveredLog } from "@coterie/log-engine";
+import type { Random } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
+import {
+  checkLeaderOptions,
+  hasVotedFor,
+  LeaderCore,
+  type LeaderOptions,
+  leaderIsAlive,
+  MemberState,
+} from "@coterie/replication";
 import * as errors from "../errors.ts";
 import {
   type Body,
@@ -9,7 +18,6 @@ import {
   ownVoteStored,
   preCampaign,
 } from "./election.ts";
-import { checkLeaderOptions, hasVotedFor, LeaderCore, leaderIsAlive, type LeaderOptions, MemberState } from "@coterie/replication";
 
 /**
  * Raft as a pure core: Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm" (extended version, 2014),

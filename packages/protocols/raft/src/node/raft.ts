@@ -1,4 +1,3 @@
-import type { AllowUndefined, Host, Wait } from "@coterie/host";
 import type {
   Consensus,
   ConsensusEvents,
@@ -8,8 +7,23 @@ import type {
   GroupsStatus,
 } from "@coterie/log-engine";
 import { beginGroup } from "@coterie/log-engine/internal";
-import type { Disk } from "@coterie/storage";
-import { type ConsensusGroups, type ConsensusGroupsHandle, type ConsensusProtocol, type GroupCopies, type GroupsRecovery, type GroupsRecoveryReport as GroupsReport, openConsensus, openConsensusGroups, type QuorumRecovery, type QuorumRecoveryReport, recoverGroups as recoverGroupsOf, recoverQuorum as recoverQuorumOf } from "@coterie/replication";
+import type { Host } from "@coterie/node-kit";
+import type { AllowUndefined } from "@coterie/options";
+import type { Disk, Wait } from "@coterie/ports";
+import {
+  type ConsensusGroups,
+  type ConsensusGroupsHandle,
+  type ConsensusProtocol,
+  type GroupCopies,
+  type GroupsRecovery,
+  type GroupsRecoveryReport as GroupsReport,
+  openConsensus,
+  openConsensusGroups,
+  type QuorumRecovery,
+  type QuorumRecoveryReport,
+  recoverGroups as recoverGroupsOf,
+  recoverQuorum as recoverQuorumOf,
+} from "@coterie/replication";
 import type { Body } from "../core/election.ts";
 import { RaftCore } from "../core/raft-core.ts";
 import * as errors from "../errors.ts";

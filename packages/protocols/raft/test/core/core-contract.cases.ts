@@ -1,6 +1,6 @@
+import { coreCases } from "@coterie/consensus-suites";
 import test from "ava";
 import { RaftCore } from "../../src/core/raft-core.ts";
-import { coreCases } from "@coterie/consensus-suites";
 
 const tried = { make: (...parts: ConstructorParameters<typeof RaftCore>) => new RaftCore(...parts) };
 

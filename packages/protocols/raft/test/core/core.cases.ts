@@ -1,7 +1,7 @@
 import { seededRandom } from "@coterie/host";
 import { type JournalRecord, Recovery } from "@coterie/log-engine";
-import test from "ava";
 import { defaultLeaderOptions } from "@coterie/replication";
+import test from "ava";
 import { RaftCore } from "../../src/core/raft-core.ts";
 import { body, Cores, commands, type Envelope, isKind, recordsOf } from "../support/cores.ts";
 

@@ -1,7 +1,8 @@
 // A core refuses invalid options, and stops rather than break a rule of the algorithm.
-import test from "ava";
+
 import { defaultLeaderOptions } from "@coterie/replication";
 import { Forwarding } from "@coterie/replication/test/internals";
+import test from "ava";
 import { Cores } from "../support/cores.ts";
 import { RunningCores } from "../support/running-cores.ts";
 

@@ -1,9 +1,10 @@
 // Messages that arrive in a state that lasts only for a moment, or that belong to an earlier term, disk or restore.
-import test from "ava";
-import { Proposals } from "@coterie/replication/test/internals";
+
 import { voters } from "@coterie/consensus-suites/test/running-cores";
-import { led } from "../support/running-cores.ts";
 import { append, configuration, entry, markOf, tell } from "@coterie/consensus-suites/test/single-messages";
+import { Proposals } from "@coterie/replication/test/internals";
+import test from "ava";
+import { led } from "../support/running-cores.ts";
 
 /** Begins a read. Returns a function that tells whether it is confirmed. */
 function read(cores, id) {

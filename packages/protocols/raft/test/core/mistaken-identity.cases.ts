@@ -1,8 +1,9 @@
 // Numbers and marks that are equal, or look current, although they belong to another node, process, term or disk.
-import test from "ava";
-import { Proposals, Reads, withRecovery } from "@coterie/replication/test/internals";
-import { led, RunningCores } from "../support/running-cores.ts";
+
 import { append, configuration, entry, tell } from "@coterie/consensus-suites/test/single-messages";
+import { Proposals, Reads, withRecovery } from "@coterie/replication/test/internals";
+import test from "ava";
+import { led, RunningCores } from "../support/running-cores.ts";
 
 test("an answer for another process or term acknowledges no forwarded command", (t) => {
   const cores = led();

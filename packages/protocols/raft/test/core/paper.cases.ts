@@ -1,7 +1,7 @@
 import { seededRandom } from "@coterie/host";
 import { type Entry, Recovery } from "@coterie/log-engine";
-import test from "ava";
 import { defaultLeaderOptions } from "@coterie/replication";
+import test from "ava";
 import { RaftCore } from "../../src/core/raft-core.ts";
 import type { Message } from "../../src/gen/raft.ts";
 import { body, Cores, commands, isKind } from "../support/cores.ts";

@@ -1,9 +1,9 @@
+import { voters } from "@coterie/consensus-suites/test/running-cores";
 import { Members } from "@coterie/log-engine";
-import test from "ava";
 import { Quiescence } from "@coterie/replication/test/internals";
+import test from "ava";
 import { commands } from "../support/cores.ts";
 import { RunningCores } from "../support/running-cores.ts";
-import { voters } from "@coterie/consensus-suites/test/running-cores";
 
 const abc = ["a", "b", "c"];
 const quiescence = { afterMs: 500, group: "g" };

@@ -1,11 +1,11 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 import { stateMachine } from "@coterie/state-machine";
 import test from "ava";
 import { createRaft } from "../../src/index.ts";
 import { hostOnLoopback } from "../support/loopback.ts";
-import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 const counting = stateMachine({ initial: { total: 0 }, apply: (state, by: number) => (state.total += by) });
 

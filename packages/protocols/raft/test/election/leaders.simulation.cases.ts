@@ -1,3 +1,4 @@
+import type { RegistersMember as Member } from "@coterie/consensus-suites";
 import { type Command, Registers } from "@coterie/log-engine/contract";
 import { World, type WorldOptions } from "@coterie/simulation";
 import test from "ava";
@@ -11,7 +12,6 @@ import {
   TransferFailedError,
   WitnessError,
 } from "../../src/index.ts";
-import type { RegistersMember as Member } from "@coterie/consensus-suites";
 
 type Options = Partial<RaftOptions<Command, boolean, string, number | null>>;
 

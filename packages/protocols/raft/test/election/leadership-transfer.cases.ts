@@ -1,7 +1,7 @@
+import { voters } from "@coterie/consensus-suites/test/running-cores";
 import test from "ava";
 import { commands } from "../support/cores.ts";
 import { RunningCores } from "../support/running-cores.ts";
-import { voters } from "@coterie/consensus-suites/test/running-cores";
 
 const abc = ["a", "b", "c"];
 const failures = (cores) => cores.effects("a", "handover-failed").map(({ to, reason }) => `${to} ${reason}`);

@@ -1,9 +1,10 @@
 // Founders that have all lost their disks look like a new group. Only their peers know better.
+
+import { all as founders, list } from "@coterie/consensus-suites/test/beginning";
 import { hastenFirstElection } from "@coterie/log-engine";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { createRaft } from "../../src/index.ts";
-import { all as founders, list } from "@coterie/consensus-suites/test/beginning";
 
 const open = (host) =>
   createRaft(host, { group: "g", voters: founders.includes(host.id) ? founders : [], stateMachine: list() });

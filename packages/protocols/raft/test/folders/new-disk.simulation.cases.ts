@@ -1,9 +1,9 @@
+import type { RegistersMember as Member } from "@coterie/consensus-suites";
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 import { type Command, Registers } from "@coterie/log-engine/contract";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { createRaft, createRaftGroups } from "../../src/index.ts";
-import type { RegistersMember as Member } from "@coterie/consensus-suites";
-import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 /** Three members without faults, in virtual time. */
 class Group {

@@ -1,13 +1,13 @@
+import type { RegistersMember as Member } from "@coterie/consensus-suites";
+import { testOldCopies } from "@coterie/consensus-suites/test/old-copies";
+import { link } from "@coterie/consensus-suites/test/placement-scene";
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 import { type Host, withHost } from "@coterie/host";
 import { type Command, Registers } from "@coterie/log-engine/contract";
 import { NodeHealth } from "@coterie/node-kit";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { createRaft, createRaftGroups, recoverQuorum } from "../../src/index.ts";
-import type { RegistersMember as Member } from "@coterie/consensus-suites";
-import { testOldCopies } from "@coterie/consensus-suites/test/old-copies";
-import { link } from "@coterie/consensus-suites/test/placement-scene";
-import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 /** Members without faults, in virtual time. */
 class Group {

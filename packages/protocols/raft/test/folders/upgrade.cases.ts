@@ -1,12 +1,13 @@
 // Cores that start on the hard states of 1.x.
-import { Configuration, EntryKind } from "@coterie/log-engine";
-import test from "ava";
-import { HardState } from "@coterie/replication";
-import { earlierId } from "@coterie/replication/test/internals";
-import { commands } from "../support/cores.ts";
-import { RunningCores } from "../support/running-cores.ts";
+
 import { voters } from "@coterie/consensus-suites/test/running-cores";
 import { entry } from "@coterie/consensus-suites/test/single-messages";
+import { Configuration, EntryKind } from "@coterie/log-engine";
+import { HardState } from "@coterie/replication";
+import { earlierId } from "@coterie/replication/test/internals";
+import test from "ava";
+import { commands } from "../support/cores.ts";
+import { RunningCores } from "../support/running-cores.ts";
 
 const abc = ["a", "b", "c"];
 const write = (index, term) => entry(index, term, { kind: EntryKind.COMMAND, data: Buffer.from(`${index}`) });

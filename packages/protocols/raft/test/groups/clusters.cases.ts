@@ -2,12 +2,12 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 import { createHost, type Host } from "@coterie/host";
 import { stateMachine } from "@coterie/state-machine";
 import { jsonCodec, type RefusedPeer } from "@coterie/transport";
 import test from "ava";
 import { createRaft, createRaftGroups, GroupStateError, type RaftGroups } from "../../src/index.ts";
-import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 const totals = stateMachine({
   initial: { total: 0 },

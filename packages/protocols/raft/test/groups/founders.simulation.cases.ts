@@ -1,8 +1,8 @@
+import { list } from "@coterie/consensus-suites/test/beginning";
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { createRaftGroups } from "../../src/index.ts";
-import { list } from "@coterie/consensus-suites/test/beginning";
-import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 const worldOf = (options) =>
   new World({

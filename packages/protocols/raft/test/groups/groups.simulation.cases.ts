@@ -1,6 +1,7 @@
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 import type { Host } from "@coterie/host";
 import { type Command, Registers } from "@coterie/log-engine/contract";
-import { divertWarnings } from "@coterie/node-kit";
+import { divertWarnings } from "@coterie/options";
 import { type DiskModel, type NetworkModel, World } from "@coterie/simulation";
 import test from "ava";
 import {
@@ -13,7 +14,6 @@ import {
   type RaftGroupsOptions,
   StoppedError,
 } from "../../src/index.ts";
-import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 type Member = Raft<Command, boolean, string, number | null>;
 

@@ -1,13 +1,13 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 import type { Host } from "@coterie/host";
 import { type Command, Registers } from "@coterie/log-engine/contract";
 import { until } from "@coterie/test-support";
 import test from "ava";
 import { createRaftGroups, type Raft, type RaftGroups } from "../../src/index.ts";
 import { hostOnLoopback } from "../support/loopback.ts";
-import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 // Runs on ZeroMQ over loopback, files and the real clock. The simulation tests the protocol itself.
 

@@ -1,8 +1,8 @@
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 import { Registers } from "@coterie/log-engine/contract";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { createRaftGroups } from "../../src/index.ts";
-import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 test("in a group that has become quiet, a learner replaces a voter at once", async (t) => {
   const world = new World({

@@ -1,9 +1,10 @@
 // Where the leaders of many groups go when hosts close and return.
+
+import { filtered } from "@coterie/consensus-suites/test/add-voter";
 import { World } from "@coterie/simulation";
 import { stateMachine } from "@coterie/state-machine";
 import test from "ava";
 import { createRaftGroups } from "../../src/index.ts";
-import { filtered } from "@coterie/consensus-suites/test/add-voter";
 
 const counting = stateMachine({ initial: { total: 0 }, apply: (state) => ++state.total });
 

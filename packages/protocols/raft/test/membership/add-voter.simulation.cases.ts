@@ -1,11 +1,17 @@
+import {
+  filtered,
+  founded,
+  inGroups,
+  slowSnapshots,
+  testAddVoter,
+} from "@coterie/consensus-suites/test/add-voter";
+import { testFollowing } from "@coterie/consensus-suites/test/following";
+import { link } from "@coterie/consensus-suites/test/placement-scene";
+import { testRemoveVoter } from "@coterie/consensus-suites/test/remove-voter";
 import { Registers } from "@coterie/log-engine/contract";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { createRaft, createRaftGroups } from "../../src/index.ts";
-import { filtered, founded, inGroups, slowSnapshots, testAddVoter } from "@coterie/consensus-suites/test/add-voter";
-import { testFollowing } from "@coterie/consensus-suites/test/following";
-import { link } from "@coterie/consensus-suites/test/placement-scene";
-import { testRemoveVoter } from "@coterie/consensus-suites/test/remove-voter";
 
 testAddVoter("Raft", createRaft);
 testAddVoter("Raft groups", inGroups(createRaftGroups));

@@ -1,9 +1,9 @@
+import { all, list, scene, testBeginning, thrice } from "@coterie/consensus-suites/test/beginning";
+import { testSecondGroup } from "@coterie/consensus-suites/test/second-group";
 import { FirstEntry, firstEntryHeadBytes } from "@coterie/log-engine/internal";
 import { json } from "@coterie/state-machine";
 import test from "ava";
 import { beginFrom, createRaft, createRaftGroups } from "../../src/index.ts";
-import { all, list, scene, testBeginning, thrice } from "@coterie/consensus-suites/test/beginning";
-import { testSecondGroup } from "@coterie/consensus-suites/test/second-group";
 
 testBeginning("Raft", createRaft, beginFrom);
 testSecondGroup("Raft", createRaft, createRaftGroups, beginFrom);

@@ -1,9 +1,10 @@
 // What a leader knows and checks before it changes the members, and what a member does with abandoned proposals.
-import test from "ava";
+
+import { voters } from "@coterie/consensus-suites/test/running-cores";
 import { Proposals } from "@coterie/replication/test/internals";
+import test from "ava";
 import { commands } from "../support/cores.ts";
 import { RunningCores } from "../support/running-cores.ts";
-import { voters } from "@coterie/consensus-suites/test/running-cores";
 
 const abc = ["a", "b", "c"];
 const change = (cores, wanted, id = "a") =>

@@ -1,7 +1,7 @@
-import { Members } from "@coterie/log-engine";
-import test from "ava";
-import { judgeDisagreement, withRecovery } from "@coterie/replication/test/internals";
 import { voters } from "@coterie/consensus-suites/test/running-cores";
+import { Members } from "@coterie/log-engine";
+import { judgeDisagreement, withRecovery } from "@coterie/replication/test/internals";
+import test from "ava";
 
 const [same, other] = ["a, b, c", "b, x"];
 

@@ -1,8 +1,8 @@
+import type { RegistersMember as Member } from "@coterie/consensus-suites";
 import { type Command, Registers } from "@coterie/log-engine/contract";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { createRaft, FirstMembersError, type RaftOptions } from "../../src/index.ts";
-import type { RegistersMember as Member } from "@coterie/consensus-suites";
 
 type First = Pick<
   RaftOptions<Command, boolean, string, number | null>,

@@ -1,6 +1,6 @@
 import { reachedByQuorum, tally } from "@coterie/log-engine";
-import test from "ava";
 import type { WantedMembers } from "@coterie/replication";
+import test from "ava";
 import { body, Cores, commands, isKind } from "../support/cores.ts";
 
 const member = (id: string) => ({ id, address: "" });

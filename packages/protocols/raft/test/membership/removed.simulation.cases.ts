@@ -1,9 +1,9 @@
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 import { withHost } from "@coterie/host";
 import { World } from "@coterie/simulation";
 import { stateMachine } from "@coterie/state-machine";
 import test from "ava";
 import { createRaft, createRaftGroups } from "../../src/index.ts";
-import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 const counting = stateMachine({ initial: { total: 0 }, apply: (state, by) => (state.total += by) });
 

@@ -1,9 +1,9 @@
+import type { RegistersMember as Member } from "@coterie/consensus-suites";
 import { type Command, Registers } from "@coterie/log-engine/contract";
 import { World } from "@coterie/simulation";
 import { NoJsonError } from "@coterie/state-machine";
 import test from "ava";
 import { createRaft, OptionError, type RaftOptions, TransferFailedError } from "../../src/index.ts";
-import type { RegistersMember as Member } from "@coterie/consensus-suites";
 
 type Options = RaftOptions<Command, boolean, string, number | null>;
 

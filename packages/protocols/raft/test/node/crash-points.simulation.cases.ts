@@ -1,9 +1,9 @@
+import { groupsCrashCases, namedCrashCase, worldCases } from "@coterie/consensus-suites";
 import { slowUnless } from "@coterie/test-support";
 import test from "ava";
 import { suite as raft } from "../../simulation/raft.suite.ts";
 import { suite as groups } from "../../simulation/raft-groups.suite.ts";
 import { suite as onDisk } from "../../simulation/raft-on-disk.suite.ts";
-import { groupsCrashCases, namedCrashCase, worldCases } from "@coterie/consensus-suites";
 
 // `EVERY_PLACE=1` runs all cases. Otherwise, the tests of Paxos run most of the others, on the same log engine, and
 // named points are tried with the state on disk only.

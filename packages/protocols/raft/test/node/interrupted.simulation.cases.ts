@@ -1,6 +1,6 @@
+import { interruptedCases } from "@coterie/consensus-suites";
 import test from "ava";
 import { tried } from "../../simulation/raft.suite.ts";
-import { interruptedCases } from "@coterie/consensus-suites";
 
 // The replacement of a member consists of these. `EVERY_PLACE=1` interrupts them, too.
 const parts = /^the (addition of a learner|promotion|removal)/;

@@ -1,16 +1,17 @@
 // What a member tells its callers, its listeners and its host.
+
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 import { withHost } from "@coterie/host";
 import { Registers } from "@coterie/log-engine/contract";
 import { NodeHealth } from "@coterie/node-kit";
+import { openConsensus, openConsensusGroups } from "@coterie/replication";
+import { ConsensusChecks } from "@coterie/replication/test/internals";
 import { World } from "@coterie/simulation";
 import { outcomeOf } from "@coterie/test-support";
 import test from "ava";
 import { RaftCore } from "../../src/core/raft-core.ts";
 import * as errors from "../../src/errors.ts";
 import { Message } from "../../src/gen/raft.ts";
-import { openConsensus, openConsensusGroups } from "@coterie/replication";
-import { ConsensusChecks } from "@coterie/replication/test/internals";
-import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 const three = ["n1", "n2", "n3"];
 

@@ -1,14 +1,14 @@
+import { all, list, scene } from "@coterie/consensus-suites/test/beginning";
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 import { withHost } from "@coterie/host";
 import { followLog, openFollowed } from "@coterie/log-engine";
 import { Registers } from "@coterie/log-engine/contract";
-import { divertWarnings } from "@coterie/node-kit";
+import { divertWarnings } from "@coterie/options";
 import { World } from "@coterie/simulation";
 import { json, values } from "@coterie/state-machine";
 import test from "ava";
 import { warnOfMachine } from "../../../../foundation/log-engine/src/warn.ts";
 import { createRaft, createRaftGroups, OptionError, recoverQuorum } from "../../src/index.ts";
-import { all, list, scene } from "@coterie/consensus-suites/test/beginning";
-import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 const onHost = (work) =>
   new World({ seed: 1, nodes: 1, start: async (host) => ({ host }) }).call("n1", ({ host }) => work(host));

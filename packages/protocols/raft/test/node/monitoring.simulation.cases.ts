@@ -1,7 +1,7 @@
+import { all, list, scene } from "@coterie/consensus-suites/test/beginning";
 import { prometheusMetrics } from "@coterie/host";
 import test from "ava";
 import { createRaft, createRaftGroups } from "../../src/index.ts";
-import { all, list, scene } from "@coterie/consensus-suites/test/beginning";
 
 function watched(given) {
   const lines = [];

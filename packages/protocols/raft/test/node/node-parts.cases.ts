@@ -2,10 +2,16 @@
 
 import { Configuration, EntryKind, Members } from "@coterie/log-engine";
 import { NodeHealth } from "@coterie/node-kit";
+import {
+  LeadershipTransfers,
+  MemberHealth,
+  Membership,
+  NoLeaderWarning,
+  RemovalNotice,
+} from "@coterie/replication/test/internals";
 import { ManualClock, outcomeOf } from "@coterie/test-support";
 import test from "ava";
 import * as errors from "../../src/errors.ts";
-import { LeadershipTransfers, MemberHealth, Membership, NoLeaderWarning, RemovalNotice } from "@coterie/replication/test/internals";
 
 const named = (ids) => [...ids].map((id) => ({ id, address: `tcp://${id}` }));
 const idsOf = (members) => members.map(({ id }) => id).join("");

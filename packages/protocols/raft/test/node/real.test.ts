@@ -1,3 +1,4 @@
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 import test from "ava";
 import {
   createRaft,
@@ -8,7 +9,6 @@ import {
 } from "../../src/index.ts";
 import { Counter, Group } from "../support/group.ts";
 import { hostOnLoopback } from "../support/loopback.ts";
-import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 // In the same process, because it only waits.
 import "../election/leaderless.cases.ts";
 

@@ -1,7 +1,7 @@
-import test from "ava";
-import { createRaft, createRaftGroups } from "../../src/index.ts";
 import { scene } from "@coterie/consensus-suites/test/placement-scene";
 import { quickStories, tell } from "@coterie/consensus-suites/test/placement-stories";
+import test from "ava";
+import { createRaft, createRaftGroups } from "../../src/index.ts";
 
 const raft = { create: createRaft, createGroups: createRaftGroups };
 

@@ -1,9 +1,9 @@
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 import type { Host } from "@coterie/host";
 import { type Command, Registers } from "@coterie/log-engine/contract";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { createRaft, type Raft } from "../../src/index.ts";
-import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 type Member = Raft<Command, boolean, string, number | null>;
 

@@ -1,8 +1,8 @@
+import { Table } from "@coterie/consensus-suites";
+import { Lease } from "@coterie/replication/test/internals";
 import { collectionSizes } from "@coterie/simulation";
 import test from "ava";
 import { RaftCore } from "../../src/core/raft-core.ts";
-import { Lease } from "@coterie/replication/test/internals";
-import { Table } from "@coterie/consensus-suites";
 
 test("a leader that gets no responses stores a bounded number of heartbeat rounds", (t) => {
   const lease = new Lease();

@@ -1,10 +1,11 @@
 // The parts that decide when a read may be served, against simple models.
+
+import { voters } from "@coterie/consensus-suites/test/running-cores";
 import { seededRandom } from "@coterie/host";
 import { Members } from "@coterie/log-engine";
-import test from "ava";
 import { Freshness, QuorumReads, Reads } from "@coterie/replication/test/internals";
+import test from "ava";
 import { RunningCores } from "../support/running-cores.ts";
-import { voters } from "@coterie/consensus-suites/test/running-cores";
 
 const abc = ["a", "b", "c"];
 const never = Number.NEGATIVE_INFINITY;

@@ -1,10 +1,11 @@
 // No state reaches a node from another history or from a witness, and a new history repeats no id.
+
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 import { followLog, openFollowed } from "@coterie/log-engine";
 import { World } from "@coterie/simulation";
 import { stateMachine } from "@coterie/state-machine";
 import test from "ava";
 import { beginFrom, createRaft, DivergedError, recoverQuorum } from "../../src/index.ts";
-import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 const ids = ["a", "b", "c"];
 const list = stateMachine({

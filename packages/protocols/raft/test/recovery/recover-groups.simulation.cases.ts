@@ -1,3 +1,4 @@
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 import type { Host } from "@coterie/host";
 import { type Command, Registers } from "@coterie/log-engine/contract";
 import { World } from "@coterie/simulation";
@@ -13,7 +14,6 @@ import {
   recoverGroups,
   recoverQuorum,
 } from "../../src/index.ts";
-import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 type Member = Raft<Command, boolean, string, number | null>;
 

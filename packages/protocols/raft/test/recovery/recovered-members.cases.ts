@@ -1,11 +1,11 @@
 // What a recovery makes of each kind of configuration, on journals that the test writes.
 import { Configuration, EntryKind, JournalRecord } from "@coterie/log-engine";
 import { inStoredGroup, SharedJournal } from "@coterie/log-engine/internal";
+import { HardState, recoverGroups, recoverQuorum } from "@coterie/replication";
+import { isFromBeforeRecovery, withoutRecovery, withRecovery } from "@coterie/replication/test/internals";
 import { memoryDisk, openJournal } from "@coterie/storage";
 import test from "ava";
-import { isFromBeforeRecovery, withoutRecovery, withRecovery } from "@coterie/replication/test/internals";
 import * as errors from "../../src/errors.ts";
-import { HardState, recoverGroups, recoverQuorum } from "@coterie/replication";
 
 const protocol = { name: "raft", errors };
 const named = (ids, more = () => {}) => [...ids].map((id) => ({ id, address: `at ${id}`, ...more(id) }));

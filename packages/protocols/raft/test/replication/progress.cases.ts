@@ -1,5 +1,5 @@
-import test from "ava";
 import { Progress } from "@coterie/replication/test/internals";
+import test from "ava";
 import { body, Cores, commands, type Envelope, isKind } from "../support/cores.ts";
 
 const to = (id: string) => (e: Envelope) => e.to === id;

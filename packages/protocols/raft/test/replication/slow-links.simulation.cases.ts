@@ -1,9 +1,9 @@
 import { followLog, LogClient, openFollowed } from "@coterie/log-engine";
+import { ElectionsWarning } from "@coterie/replication/test/internals";
 import { calmNetwork, World } from "@coterie/simulation";
 import { stateMachine } from "@coterie/state-machine";
 import test from "ava";
 import { createRaft, createRaftGroups } from "../../src/index.ts";
-import { ElectionsWarning } from "@coterie/replication/test/internals";
 
 const link = (mbit: number, roundTripMs = 20) => ({
   ...calmNetwork,

@@ -1,7 +1,7 @@
+import { walkedBugs } from "@coterie/consensus-suites/test/search/walked-bugs";
 import { plant } from "@coterie/simulation/plant";
 import { notFoundYet, planted } from "../../simulation/planted.ts";
 import { planted as inTests } from "../planted.ts";
-import { walkedBugs } from "@coterie/consensus-suites/test/search/walked-bugs";
 
 /** The walks reveal these bugs. */
 const walked = [

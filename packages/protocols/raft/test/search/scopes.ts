@@ -1,10 +1,10 @@
-import { InputCoverage } from "@coterie/test-support/search/inputs";
-import { RaftCore } from "../../src/core/raft-core.ts";
-import { Message } from "../../src/gen/raft.ts";
 import { timers } from "@coterie/consensus-suites/test/search/called-node";
 import { inputScopes } from "@coterie/consensus-suites/test/search/input-scopes";
 import { scopesOf } from "@coterie/consensus-suites/test/search/member-scopes";
 import { memberWalks } from "@coterie/consensus-suites/test/search/member-walks";
+import { InputCoverage } from "@coterie/test-support/search/inputs";
+import { RaftCore } from "../../src/core/raft-core.ts";
+import { Message } from "../../src/gen/raft.ts";
 
 const protocol = { createCore: (...parts) => new RaftCore(...parts), codec: Message };
 const scope = scopesOf(protocol);

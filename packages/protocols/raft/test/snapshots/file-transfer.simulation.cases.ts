@@ -1,5 +1,6 @@
 // A member that is behind receives the files of a state machine on disk, or a snapshot if that is not possible.
 import assert from "node:assert/strict";
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 import { Registers } from "@coterie/log-engine/contract";
 import { faultAtEveryStep, World } from "@coterie/simulation";
 import { DiskFullError } from "@coterie/storage";
@@ -7,7 +8,6 @@ import { depth, isShort } from "@coterie/test-support";
 import test from "ava";
 import { RegistersOnDisk } from "../../simulation/registers-on-disk.ts";
 import { createRaft } from "../../src/index.ts";
-import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 const first = { key: "first", value: 1, from: null };
 

@@ -3,13 +3,13 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 import type { Host } from "@coterie/host";
 import { type ByteCodec, json, type StateMachine } from "@coterie/state-machine";
 import { until } from "@coterie/test-support";
 import test from "ava";
 import { createRaft, type Raft } from "../../src/index.ts";
 import { hostOnLoopback } from "../support/loopback.ts";
-import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 const blockBytes = 65_536;
 const blocks = 64;

@@ -1,8 +1,8 @@
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 import { World } from "@coterie/simulation";
 import { stateMachine } from "@coterie/state-machine";
 import test from "ava";
 import { createRaft, DivergedError, MembersBehindError, type Raft } from "../../src/index.ts";
-import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 type Command = { readonly add: number } | { readonly multiply: number };
 type Member = Raft<Command, number, null, number>;

@@ -1,5 +1,6 @@
 // A log that was written with a state machine in memory is opened with one on disk.
 import assert from "node:assert/strict";
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 import { followLog, openFollowed } from "@coterie/log-engine";
 import { Registers } from "@coterie/log-engine/contract";
 import { faultAtEveryStep, World } from "@coterie/simulation";
@@ -7,7 +8,6 @@ import { depth, isShort } from "@coterie/test-support";
 import test from "ava";
 import { RegistersOnDisk } from "../../simulation/registers-on-disk.ts";
 import { createRaft, createRaftGroups } from "../../src/index.ts";
-import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 const open = (host, stateMachine, options) =>
   createRaft(host, { ...smallJournal, group: "g", voters: [host.id], stateMachine, ...options });

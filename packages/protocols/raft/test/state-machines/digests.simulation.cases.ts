@@ -1,4 +1,4 @@
-import { createRaft } from "../../src/index.ts";
 import { testDigests } from "@coterie/consensus-suites/test/digests";
+import { createRaft } from "../../src/index.ts";
 
 testDigests("Raft", createRaft);

@@ -1,3 +1,4 @@
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 import { followLog, openFollowed } from "@coterie/log-engine";
 import { checkStateMachine } from "@coterie/log-engine/testing";
 import { sleepUntil } from "@coterie/node-kit";
@@ -5,7 +6,6 @@ import { World } from "@coterie/simulation";
 import { json, stateMachine, values } from "@coterie/state-machine";
 import test from "ava";
 import { createRaft } from "../../src/index.ts";
-import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 const voters = ["n1", "n2", "n3"];
 const range = (length) => Array.from({ length }, (_, i) => i);

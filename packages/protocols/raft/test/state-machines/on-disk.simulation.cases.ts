@@ -1,3 +1,5 @@
+import { type RegistersMember as Member, small } from "@coterie/consensus-suites";
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 import { type Host, type NodeId, seededRandom } from "@coterie/host";
 import { type Command, Registers } from "@coterie/log-engine/contract";
 import { World } from "@coterie/simulation";
@@ -5,8 +7,6 @@ import { depth } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { RegistersOnDisk } from "../../simulation/registers-on-disk.ts";
 import { createRaft, recoverQuorum } from "../../src/index.ts";
-import { type RegistersMember as Member, small } from "@coterie/consensus-suites";
-import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 /** Counts the work that a member repeats after a start. */
 class Counted extends RegistersOnDisk {

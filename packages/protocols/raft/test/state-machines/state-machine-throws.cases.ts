@@ -1,13 +1,13 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 import { createHost, type Host } from "@coterie/host";
 import { json, type StateMachine, stateMachine } from "@coterie/state-machine";
 import { temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { createRaft, createRaftGroups, type Raft, StateMachineError, StoppedError } from "../../src/index.ts";
 import { hostOnLoopback } from "../support/loopback.ts";
-import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 interface Say {
   readonly text: string;

@@ -1,7 +1,12 @@
+import {
+  Cores as AnyCores,
+  type Envelope as AnyEnvelope,
+  type Member as AnyMember,
+  type CoresOptions,
+} from "@coterie/consensus-suites/test/driven-cores";
 import type { Body } from "../../src/core/election.ts";
 import { RaftCore } from "../../src/core/raft-core.ts";
 import type { Message } from "../../src/gen/raft.ts";
-import { Cores as AnyCores, type CoresOptions, type Envelope as AnyEnvelope, type Member as AnyMember } from "@coterie/consensus-suites/test/driven-cores";
 
 export { commands, recordsOf } from "@coterie/consensus-suites/test/driven-cores";
 export type Envelope = AnyEnvelope<Body>;

@@ -1,11 +1,11 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 import type { Host } from "@coterie/host";
 import { json, type StateMachine } from "@coterie/state-machine";
 import { createRaft, type Raft } from "../../src/index.ts";
 import { hostOnLoopback } from "./loopback.ts";
-import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 
 export interface Add {
   readonly add: number;

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import { MembershipError, NotBegunError } from "../errors.ts";
 import type { Link } from "../link.ts";
 import { quickCall } from "../methods.ts";

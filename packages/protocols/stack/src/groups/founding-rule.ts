@@ -1,6 +1,6 @@
 // The rule by which the nodes choose a group's founders: single-decree Paxos, with all nodes as the quorum. These functions are
 // pure. founding.ts stores and sends their results.
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { Entry } from "../roster/copy.ts";
 import type { Ballot, List, Proposal, Standing } from "./records.ts";
 

@@ -1,5 +1,6 @@
 // The nodes agree once on each group's list of founders. This file stores and sends what founding-rule.ts decides.
-import { type NodeId, processIdOf } from "@coterie/host";
+import { processIdOf } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import { type JsonFile, openJsonFile } from "../json-file.ts";
 import { hasOpened } from "../legacy/generated-apps.ts";
 import type { Link } from "../link.ts";

@@ -1,6 +1,5 @@
 import { destroyLog } from "@coterie/log-engine/internal";
-import { errorText } from "@coterie/node-kit";
-import { bytesCodec } from "@coterie/transport";
+import { bytesCodec, errorText } from "@coterie/node-kit";
 import type { Link } from "../link.ts";
 import type { Founding } from "./founding.ts";
 

@@ -1,4 +1,4 @@
-import type { NodeId, Wait } from "@coterie/host";
+import type { NodeId, Wait } from "@coterie/ports";
 import { MembershipError, wayOut } from "../errors.ts";
 import type { Link } from "../link.ts";
 import type { StoredRoster } from "../roster/roster.ts";

@@ -1,5 +1,5 @@
 // What the nodes store and send about groups.
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 
 /** Folders, each with its node's id. An entry without a mark means the folder that has founded the cluster under that id. */
 export type List = readonly { readonly id: NodeId; readonly mark?: number }[];

@@ -1,5 +1,5 @@
 // The folder format of apps that Coterie 1.0.0 has generated: all groups began with the cluster, and there is no `stack/groups`.
-import type { Disk } from "@coterie/host";
+import type { Disk } from "@coterie/ports";
 
 /** Where the protocols keep the data of a group or a synod, under its name. */
 const folders = ["raft", "paxos", "zab", "synod"];

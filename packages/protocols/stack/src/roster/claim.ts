@@ -1,7 +1,7 @@
 // An empty folder with `founds: true` cannot know whether the cluster is new. So it only claims to be a founder, with a random mark.
 // It is one once every other node has met it before any other folder of its id, and before that node had data.
-import { type NodeId, sleep, type Wait } from "@coterie/host";
-import { errorText, within } from "@coterie/node-kit";
+import { errorText, sleep, within } from "@coterie/node-kit";
+import type { NodeId, Wait } from "@coterie/ports";
 import { MembershipError } from "../errors.ts";
 import type { Link } from "../link.ts";
 import { quickCall } from "../methods.ts";

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 
 /** A node's state only moves to the right, so the later one wins a merge, and a removal is final. */
 const states = ["joining", "member", "leaving", "removed"] as const;

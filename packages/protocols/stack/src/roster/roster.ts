@@ -1,5 +1,5 @@
-import { type NodeId, processIdOf, sleep, type Wait } from "@coterie/host";
-import { errorText, guarded } from "@coterie/node-kit";
+import { errorText, guarded, processIdOf, sleep } from "@coterie/node-kit";
+import type { NodeId, Wait } from "@coterie/ports";
 import { MembershipError } from "../errors.ts";
 import { type JsonFile, openJsonFile } from "../json-file.ts";
 import type { Link } from "../link.ts";

@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import { votersExcept } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 import { becomeFollower, countVotes, hasVotedFor, restartElectionTimer } from "@coterie/replication";
 import type { AckEpoch } from "../gen/zab.ts";
 import { historyOf, isAhead } from "./history.ts";

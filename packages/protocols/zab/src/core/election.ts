@@ -1,12 +1,6 @@
-import type { NodeId } from "@coterie/host";
 import { votersExcept } from "@coterie/log-engine";
-import {
-  becomeFollower,
-  countVotes,
-  giveWay,
-  leaderIsAlive,
-  mayCampaign,
-} from "@coterie/replication";
+import type { NodeId } from "@coterie/ports";
+import { becomeFollower, countVotes, giveWay, leaderIsAlive, mayCampaign } from "@coterie/replication";
 import type { Notification } from "../gen/zab.ts";
 import { discover } from "./discovery.ts";
 import { historyOf, isAhead } from "./history.ts";

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import { MemberState } from "@coterie/replication";
 import type { History, Message } from "../gen/zab.ts";
 

@@ -1,4 +1,3 @@
-import type { Host, Wait } from "@coterie/host";
 import type {
   Consensus,
   ConsensusEvents,
@@ -8,6 +7,8 @@ import type {
   GroupsStatus,
 } from "@coterie/log-engine";
 import { beginGroup } from "@coterie/log-engine/internal";
+import type { Host } from "@coterie/node-kit";
+import type { Disk, Wait } from "@coterie/ports";
 import {
   type ConsensusGroups,
   type ConsensusGroupsHandle,
@@ -21,7 +22,6 @@ import {
   recoverGroups as recoverGroupsOf,
   recoverQuorum as recoverQuorumOf,
 } from "@coterie/replication";
-import type { Disk } from "@coterie/storage";
 import type { Body } from "../core/state.ts";
 import { ZabCore } from "../core/zab-core.ts";
 import * as errors from "../errors.ts";

@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
-import type { Cancel } from "@coterie/host";
 import { isLoopback } from "@coterie/node-kit/web-server";
+import type { Cancel } from "@coterie/ports";
 import rhea, {
   type Connection,
   type Delivery,

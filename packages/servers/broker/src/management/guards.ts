@@ -1,7 +1,6 @@
 import type { IncomingMessage } from "node:http";
-import { OptionError } from "@coterie/host";
-import { parseExactJson } from "@coterie/node-kit";
 import { FOREIGN_ORIGIN, isCrossOrigin, isLocalRequest, readBody } from "@coterie/node-kit/web-server";
+import { OptionError, parseExactJson } from "@coterie/options";
 import { decodeBody } from "@coterie/service-kit/internal/http-api";
 import type { Login } from "../node/access/logins.ts";
 import type { Server } from "../node/server.ts";

@@ -1,9 +1,9 @@
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { createServer as createSecureServer } from "node:https";
-import { BusyError, OptionError, StoppedError, TimeoutError } from "@coterie/host";
-import { chooseOptions, type OptionTable } from "@coterie/node-kit";
-import { listenOn } from "@coterie/service-kit/internal/node";
+import { BusyError, StoppedError, TimeoutError } from "@coterie/node-kit";
+import { chooseOptions, OptionError, type OptionTable } from "@coterie/options";
 import { decodeQuery } from "@coterie/service-kit/internal/http-api";
+import { listenOn } from "@coterie/service-kit/internal/node";
 import { BrokerOptionError, BrokerRefusedError } from "../errors.ts";
 import type { Broker } from "../node/broker.ts";
 import { secureOptions } from "../node/connections/tls.ts";

@@ -1,4 +1,4 @@
-import type { Cancel, Clock } from "@coterie/host";
+import type { Cancel, Clock } from "@coterie/ports";
 import type { Queue } from "../core/model.ts";
 import type { State } from "../core/state.ts";
 

@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import type { Cancel } from "@coterie/host";
+import type { Cancel } from "@coterie/ports";
 import { generate, type IConnectPacket, type IDisconnectPacket, type Packet } from "mqtt-packet";
 import type { AmqpError } from "../amqp/codes.ts";
 import { type Arguments, type MethodName, methodBytes, methodId } from "../amqp/methods.ts";

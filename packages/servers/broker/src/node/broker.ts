@@ -1,4 +1,4 @@
-import type { Wait } from "@coterie/host";
+import type { Wait } from "@coterie/ports";
 import { readProperties } from "../amqp/properties.ts";
 import { FloatValue, shortened, type Value } from "../amqp/table.ts";
 import type { Message } from "../core/message.ts";

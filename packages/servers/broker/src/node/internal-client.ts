@@ -1,4 +1,5 @@
-import { type Clock, StoppedError, TimeoutError, type Wait, Waiting } from "@coterie/host";
+import { StoppedError, TimeoutError, Waiting } from "@coterie/node-kit";
+import type { Clock, Wait } from "@coterie/ports";
 import { rethrowAfter } from "@coterie/service-kit/internal";
 import { type Arguments, type Method, type MethodName, methodBytes } from "../amqp/methods.ts";
 import type { Change } from "../core/access/records.ts";

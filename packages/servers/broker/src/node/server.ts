@@ -1,14 +1,15 @@
 import type { Socket } from "node:net";
-import type { Cancel, Clock, Host, NodeId, Random, Wait } from "@coterie/host";
 import { type ConsensusStatus, presumeVersion } from "@coterie/log-engine";
-import type { Chosen } from "@coterie/node-kit";
+import type { Host, Random } from "@coterie/node-kit";
+import type { Chosen } from "@coterie/options";
+import type { Cancel, Clock, NodeId, Wait } from "@coterie/ports";
+import { LogClock } from "@coterie/service-kit/internal";
 import {
   addServerMetrics,
   ListenerCertificates,
   type MetricsText,
   whyNotReady,
 } from "@coterie/service-kit/internal/node";
-import { LogClock } from "@coterie/service-kit/internal";
 import { AmqpError } from "../amqp/codes.ts";
 import type { Arguments, MethodName } from "../amqp/methods.ts";
 import { entryBytes, type Operation, rulesEntry } from "../core/entries.ts";

@@ -1,4 +1,4 @@
-import { TimeoutError } from "@coterie/host";
+import { TimeoutError } from "@coterie/node-kit";
 import { importDefinitions } from "../management/definitions/import.ts";
 import type { Server } from "../node/server.ts";
 import { readText } from "./text-file.ts";

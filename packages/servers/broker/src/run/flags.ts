@@ -1,6 +1,6 @@
 import { parseArgs } from "node:util";
-import { refuseRepeatedFlags } from "@coterie/host/internal";
-import { unexpandedVariable, unquote } from "@coterie/node-kit";
+import { unexpandedVariable, unquote } from "@coterie/options";
+import { refuseRepeatedFlags } from "@coterie/options/internal";
 
 export const usage: string = `coterie-broker [--port 5672] [--address 127.0.0.1] [--data FOLDER] [--user NAME:PASSWORD]... [--vhost NAME]...
                [--management 15672|off] [--management-address 127.0.0.1] [--definitions FILE] [--mqtt PORT]

@@ -1,7 +1,8 @@
 #!/usr/bin/env node
 import type { RequestListener } from "node:http";
 import { resolve } from "node:path";
-import { dataFolderOf, sleep } from "@coterie/host";
+import { dataFolderOf } from "@coterie/host";
+import { sleep } from "@coterie/node-kit";
 import { createRaft, recoverQuorum } from "@coterie/raft";
 import {
   type ConsoleGuard,

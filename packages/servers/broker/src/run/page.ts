@@ -1,9 +1,9 @@
 import type { IncomingMessage, RequestListener } from "node:http";
 import type { ConsoleOptions } from "@coterie/console";
-import { parseExactJson } from "@coterie/node-kit";
 import { FOREIGN_HOST, hasFixedHost, readBody, refusalOf } from "@coterie/node-kit/web-server";
-import { authorizeLocal } from "@coterie/service-kit/internal/node";
+import { parseExactJson } from "@coterie/options";
 import { decodeBody } from "@coterie/service-kit/internal/http-api";
+import { authorizeLocal } from "@coterie/service-kit/internal/node";
 import { HttpError } from "../management/http-error.ts";
 import type { Broker, MessageReport } from "../node/broker.ts";
 import { metricsTextOf, metricsType } from "../node/metrics-text.ts";

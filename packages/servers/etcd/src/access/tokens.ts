@@ -1,6 +1,6 @@
 import { createHmac, timingSafeEqual } from "node:crypto";
-import type { Clock } from "@coterie/host";
 import { deleteOldest } from "@coterie/node-kit";
+import type { Clock } from "@coterie/ports";
 import type { Accounts } from "./accounts.ts";
 
 /** As in etcd, a token expires after five minutes without use. */

@@ -1,4 +1,5 @@
-import { type Host, jsonCodec } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
+import { jsonCodec } from "@coterie/node-kit/wire";
 import { doubling, Histogram } from "@coterie/service-kit/internal/node";
 import { repeat } from "../repeat.ts";
 

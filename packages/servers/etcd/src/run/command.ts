@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import { dataFolderOf } from "@coterie/host";
-import { plainValue } from "@coterie/node-kit";
+import { plainValue } from "@coterie/options";
 import { recoverQuorum } from "@coterie/raft";
 import { inStoppedNode, runServer, type ServerProcess } from "@coterie/service-kit/internal/node";
 import { version } from "../version.ts";

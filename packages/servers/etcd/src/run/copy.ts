@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { parseArgs } from "node:util";
-import { refuseRepeatedFlags } from "@coterie/host/internal";
+import { refuseRepeatedFlags } from "@coterie/options/internal";
 import { EtcdError, EtcdOptionError } from "../errors.ts";
 import * as wire from "../gen/etcd.ts";
 import { ImportRequest, type KeyRecord, type LeaseRecord } from "../gen/transfer.ts";

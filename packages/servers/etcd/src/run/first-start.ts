@@ -1,7 +1,7 @@
 // What a server does before it admits clients.
 
 import { randomBytes } from "node:crypto";
-import { sleep } from "@coterie/host";
+import { sleep } from "@coterie/node-kit";
 import { Marker } from "@coterie/service-kit/internal";
 import { root } from "../access/accounts.ts";
 import { hashPassword } from "../access/passwords.ts";

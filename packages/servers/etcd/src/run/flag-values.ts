@@ -1,6 +1,6 @@
 import { createRequire } from "node:module";
-import { refuseRepeatedFlags } from "@coterie/host/internal";
-import { unquote } from "@coterie/node-kit";
+import { unquote } from "@coterie/options";
+import { refuseRepeatedFlags } from "@coterie/options/internal";
 import { EtcdOptionError } from "../errors.ts";
 import { isKnown, own, switches } from "./flag-table.ts";
 

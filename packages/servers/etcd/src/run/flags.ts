@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { decodeTextFile } from "@coterie/node-kit";
+import { decodeTextFile } from "@coterie/options";
 import { EtcdOptionError } from "../errors.ts";
 import type { CompactionOptions, EtcdOptions } from "../options.ts";
 import { defaultBump, revisionMax } from "../service/maintenance/importing.ts";

@@ -1,4 +1,4 @@
-import { nearest, unquote } from "@coterie/node-kit";
+import { nearest, unquote } from "@coterie/options";
 import { whyGuessable } from "@coterie/transport";
 import { EtcdOptionError } from "../errors.ts";
 import { followed, isKnown } from "./flag-table.ts";

@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
-import type { Host, Wait } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
 import { insist } from "@coterie/service-kit/internal";
 import type { Store } from "@coterie/store";
 import {

@@ -1,12 +1,7 @@
 import { createHash } from "node:crypto";
-import { sleep } from "@coterie/host";
+import { sleep } from "@coterie/node-kit";
 import type { Raft } from "@coterie/raft";
-import {
-  type MemberChange,
-  type MemberPolicy,
-  Reconciler,
-  VoteKeeper,
-} from "@coterie/service-kit/internal";
+import { type MemberChange, type MemberPolicy, Reconciler, VoteKeeper } from "@coterie/service-kit/internal";
 import type { Command, Query, Result } from "@coterie/store/internal/face";
 import type { MemberRecord } from "../access/shared-state.ts";
 import type { Calls } from "../calls.ts";

@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import type { Host } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
 
 type File = Awaited<ReturnType<Host["disk"]["open"]>>;
 

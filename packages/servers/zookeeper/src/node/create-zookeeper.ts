@@ -1,5 +1,4 @@
-import type { Closable, Host } from "@coterie/host";
-import { closable, requireHost } from "@coterie/node-kit";
+import { type Closable, closable, type Host, requireHost } from "@coterie/node-kit";
 import { settingsOf, type ZooKeeperOptions } from "../options.ts";
 import { admit } from "./connection.ts";
 import { type Admit, plainListener, tlsListener } from "./listeners.ts";

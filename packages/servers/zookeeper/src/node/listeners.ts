@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { Server as HttpServer } from "node:http";
 import { type AddressInfo, createServer, type Socket, type Server as TcpServer } from "node:net";
 import { createServer as createTlsServer } from "node:tls";
-import type { Host } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
 import { ListenerCertificates } from "@coterie/service-kit/internal/node";
 import { ZooKeeperOptionError } from "../errors.ts";
 import type { ZooKeeperTlsOptions } from "../options.ts";

@@ -1,12 +1,8 @@
-import { type Host, type NodeId, StoppedError, TimeoutError } from "@coterie/host";
 import { type FollowedLog, MembersChangeError, NotLeaderError } from "@coterie/log-engine";
-import type { Chosen } from "@coterie/node-kit";
-import {
-  type ChangeableGroup,
-  ChangeWaiter,
-  changeMembers,
-  LeaderDuty,
-} from "@coterie/service-kit/internal";
+import { type Host, StoppedError, TimeoutError } from "@coterie/node-kit";
+import type { Chosen } from "@coterie/options";
+import type { NodeId } from "@coterie/ports";
+import { type ChangeableGroup, ChangeWaiter, changeMembers, LeaderDuty } from "@coterie/service-kit/internal";
 import { code } from "../core/codes.ts";
 import type { ClientWrite, Command, Reply, Result } from "../core/commands.ts";
 import { addressesOf, configurationPath, readEnsemble, type Servers, votersOf } from "../core/ensemble.ts";

@@ -1,4 +1,3 @@
-import { type Cancel, type Clock, type Host, type NodeId, nextOpening, processIdOf } from "@coterie/host";
 import {
   type Consensus,
   type ConsensusStatus,
@@ -6,9 +5,11 @@ import {
   presumeVersion,
   readmitVoters,
 } from "@coterie/log-engine";
-import type { Chosen } from "@coterie/node-kit";
-import { addServerMetrics, type MetricsText, whyNotReady } from "@coterie/service-kit/internal/node";
+import { type Host, nextOpening, processIdOf } from "@coterie/node-kit";
+import type { Chosen } from "@coterie/options";
+import type { Cancel, Clock, NodeId } from "@coterie/ports";
 import { LogClock, VoteKeeper } from "@coterie/service-kit/internal";
+import { addServerMetrics, type MetricsText, whyNotReady } from "@coterie/service-kit/internal/node";
 import type { ClientWrite, Command, Reply, Result } from "../core/commands.ts";
 import { readEnsemble, votersOf } from "../core/ensemble.ts";
 import { type Listener, versionFloor, ZooKeeperMachine } from "../core/machine.ts";

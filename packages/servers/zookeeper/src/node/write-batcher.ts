@@ -1,4 +1,5 @@
-import { type Clock, sleep } from "@coterie/host";
+import { sleep } from "@coterie/node-kit";
+import type { Clock } from "@coterie/ports";
 import { Batcher, type BatchSize, takeFitting } from "@coterie/service-kit/internal";
 import type { ClientWrite, Command, Result } from "../core/commands.ts";
 

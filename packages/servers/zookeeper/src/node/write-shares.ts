@@ -1,5 +1,5 @@
-import type { Clock } from "@coterie/host";
 import { SendWindow } from "@coterie/log-engine/internal";
+import type { Clock } from "@coterie/ports";
 
 /**
  * Divides what the log completes in a short time among the connections that write. Each client then gets replies often enough

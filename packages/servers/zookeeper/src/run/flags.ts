@@ -1,5 +1,5 @@
 import { parseArgs } from "node:util";
-import { refuseRepeatedFlags } from "@coterie/host/internal";
+import { refuseRepeatedFlags } from "@coterie/options/internal";
 import { ZooKeeperOptionError } from "../errors.ts";
 
 export const usage = `coterie-zookeeper [zoo.cfg] [--port PORT] [--address ADDRESS] [--data FOLDER] [-Dzookeeper.KEY=VALUE]...

@@ -1,4 +1,4 @@
-import { nearest } from "@coterie/node-kit";
+import { nearest } from "@coterie/options";
 import { ZooKeeperOptionError } from "../errors.ts";
 
 export type Variables = Readonly<Record<string, string | undefined>>;

@@ -1,4 +1,4 @@
-import { decorated } from "@coterie/host/internal";
+import { decorated } from "@coterie/node-kit/internal";
 import { type OpenLog as OpenMember, openGroup } from "@coterie/service-kit/internal";
 import type { Command, Result } from "../core/commands.ts";
 import type { OpenLog } from "../options.ts";

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { dataFolderOf } from "@coterie/host";
-import { decodeTextFile, unquote } from "@coterie/node-kit";
+import { decodeTextFile, unquote } from "@coterie/options";
 import { ZooKeeperOptionError } from "../errors.ts";
 import type { ZooKeeperOptions } from "../options.ts";
 import { configurationOf } from "./configuration.ts";

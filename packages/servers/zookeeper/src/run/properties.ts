@@ -1,4 +1,4 @@
-import { unquote } from "@coterie/node-kit";
+import { unquote } from "@coterie/options";
 import { ZooKeeperOptionError } from "../errors.ts";
 
 /** Settings by their keys in `zoo.cfg`. Remembers which keys were read, so that no other key is ignored silently. */

@@ -1,4 +1,4 @@
-import { decodeTextFile } from "@coterie/node-kit";
+import { decodeTextFile } from "@coterie/options";
 import { ZooKeeperOptionError } from "../errors.ts";
 import type { ZooKeeperOptions } from "../options.ts";
 import { usersOf } from "./jaas.ts";

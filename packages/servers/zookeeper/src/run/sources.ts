@@ -1,6 +1,6 @@
 // Collects settings from all places where ZooKeeper and its container images look for them.
 import { dirname, join } from "node:path";
-import { decodeTextFile, unquote } from "@coterie/node-kit";
+import { decodeTextFile, unquote } from "@coterie/options";
 import { ZooKeeperOptionError } from "../errors.ts";
 import { ignoredVariables, type Variables } from "./ignored-variables.ts";
 import { Properties } from "./properties.ts";

@@ -1,6 +1,6 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { getCiphers } from "node:tls";
-import { decodeTextFile } from "@coterie/node-kit";
+import { decodeTextFile } from "@coterie/options";
 import type { ZooKeeperTlsOptions } from "../options.ts";
 import { OldCipherError, readPkcs12, type Store } from "../tls/pkcs12.ts";
 import type { Properties } from "./properties.ts";

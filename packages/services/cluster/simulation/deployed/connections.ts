@@ -1,9 +1,9 @@
 // Takes the place of the WebSocket. A client sends its token in the first frame, and the node answers as it does to an upgrade.
 
-import { AccessDeniedError, type Carrier, Link } from "@coterie/service-kit/internal/remote";
-import { acceptSimulated, type SimulatedDialer } from "@coterie/service-kit/internal/testing";
 import type { Host, NodeId, Random } from "@coterie/host";
 import { errorText } from "@coterie/node-kit";
+import { AccessDeniedError, type Carrier, Link } from "@coterie/service-kit/internal/remote";
+import { acceptSimulated, type SimulatedDialer } from "@coterie/service-kit/internal/testing";
 import type { NodeGateway } from "../../src/gateway/node-gateway.ts";
 import { hashOf } from "../../src/tokens/tokens.ts";
 

@@ -1,9 +1,9 @@
 // The programs that run on the machines of a world.
 
-import type { Link } from "@coterie/service-kit/internal/remote";
-import { simulatedDialer } from "@coterie/service-kit/internal/testing";
 import { createMembership } from "@coterie/gossip";
 import type { Host, NodeId } from "@coterie/host";
+import type { Link } from "@coterie/service-kit/internal/remote";
+import { simulatedDialer } from "@coterie/service-kit/internal/testing";
 import { simulatedAddress } from "@coterie/simulation";
 import { openClient } from "../../src/client/connect.ts";
 import * as library from "../../src/index.ts";

@@ -1,7 +1,8 @@
 // The programs of a drill. Unlike those of `deployed`, they keep the default times and sizes.
-import { simulatedDialer } from "@coterie/service-kit/internal/testing";
+
 import { createMembership } from "@coterie/gossip";
 import type { Host, NodeId } from "@coterie/host";
+import { simulatedDialer } from "@coterie/service-kit/internal/testing";
 import { simulatedAddress } from "@coterie/simulation";
 import { openClient } from "../../src/client/connect.ts";
 import type { ClusterHandle } from "../../src/index.ts";

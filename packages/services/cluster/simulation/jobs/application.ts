@@ -1,5 +1,5 @@
 // The program on each machine: a node or a client, with workers and a workflow.
-import { simulatedDialer } from "@coterie/service-kit/internal/testing";
+
 import { createMembership } from "@coterie/gossip";
 import { type Host, type NodeId, sleep } from "@coterie/host";
 import type { Objects } from "@coterie/objects";
@@ -10,6 +10,7 @@ import {
   type WorkflowDefinition,
 } from "@coterie/objects/workflows";
 import { DeliveryCancelledError, type Queues } from "@coterie/queue";
+import { simulatedDialer } from "@coterie/service-kit/internal/testing";
 import { type Release, simulatedAddress } from "@coterie/simulation";
 import {
   type ConcurrencyLimit,

@@ -1,7 +1,7 @@
 import type { DocumentServer } from "@coterie/crdt-sync";
 import type { Membership } from "@coterie/gossip";
-import type { Wait } from "@coterie/host";
 import type { Deadline } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
 import type { RaftGroupsHandle } from "@coterie/raft";
 import { deadlineOf, defaultWaitMs } from "../handle.ts";
 import { CutServer } from "./cuts/cut-server.ts";

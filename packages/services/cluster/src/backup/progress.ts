@@ -1,4 +1,4 @@
-import type { Clock } from "@coterie/host";
+import type { Clock } from "@coterie/ports";
 
 const firstMs = 2_000;
 const everyMs = 10_000;

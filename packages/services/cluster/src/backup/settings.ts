@@ -1,10 +1,9 @@
 import { existsSync, statSync } from "node:fs";
 import { isAbsolute, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { systemClock } from "@coterie/host";
+import { isDate, systemClock } from "@coterie/node-kit";
 import {
   chooseOptions,
-  isDate,
   type OptionTable,
   parseDuration,
   parseSwitch,
@@ -13,7 +12,7 @@ import {
   refuseUnknown,
   unexpandedVariable,
   unquote,
-} from "@coterie/node-kit";
+} from "@coterie/options";
 import { ClusterOptionError } from "../errors.ts";
 import { withHome } from "../settings/paths.ts";
 import type { Bucket } from "./buckets/bucket.ts";

@@ -1,5 +1,5 @@
-import { systemClock } from "@coterie/host";
-import { plainValue, unquote, warnOfSetting, withTimeLimit } from "@coterie/node-kit";
+import { systemClock, withTimeLimit } from "@coterie/node-kit";
+import { plainValue, unquote, warnOfSetting } from "@coterie/options";
 import { whyGuessable } from "@coterie/transport";
 import { ClusterOptionError } from "../errors.ts";
 import { Archive, type ArchiveSettings } from "./format/archive.ts";

@@ -1,7 +1,17 @@
 import { scheduler } from "node:timers/promises";
+import {
+  fieldsOfError,
+  type Host,
+  type Logger,
+  MetricsRegistry,
+  openLog,
+  seededRandom,
+  systemClock,
+  withoutContext,
+} from "@coterie/node-kit";
+import { emitWarning } from "@coterie/options";
+import type { Clock } from "@coterie/ports";
 import { Link, type LinkOptions } from "@coterie/service-kit/internal/remote";
-import { type Clock, type Host, type Logger, seededRandom, systemClock, withoutContext } from "@coterie/host";
-import { emitWarning, fieldsOfError, MetricsRegistry, openLog } from "@coterie/node-kit";
 import { ClusterOptionError } from "../errors.ts";
 import { isFakeTimer } from "../fake-timers.ts";
 import type { LocalNode } from "./node-view.ts";

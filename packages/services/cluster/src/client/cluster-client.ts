@@ -1,13 +1,13 @@
-import { Link } from "@coterie/service-kit/internal/remote";
 import type { Coordination } from "@coterie/coordination";
 import type { DocumentOpener, DocumentServer } from "@coterie/crdt-sync";
 import type { Membership } from "@coterie/gossip";
-import { type Host, type NodeId, StoppedError, type Wait } from "@coterie/host";
-import { type Deadline, endsWithin } from "@coterie/node-kit";
+import { type Deadline, endsWithin, type Host, StoppedError } from "@coterie/node-kit";
 import type { Definitions, Objects } from "@coterie/objects";
 import { reachJobs } from "@coterie/objects/internal";
 import { remoteObjects } from "@coterie/objects/internal/remote";
+import type { NodeId, Wait } from "@coterie/ports";
 import type { Queues } from "@coterie/queue";
+import { Link } from "@coterie/service-kit/internal/remote";
 import type { Store } from "@coterie/store";
 import type { StoreNode } from "@coterie/store/internal";
 import type { TasksHandle } from "@coterie/tasks";

@@ -1,7 +1,8 @@
+import { type Logger, TimeoutError } from "@coterie/node-kit";
+import { type Middleware, useMiddleware } from "@coterie/node-kit/internal";
+import { plainValue, splitList } from "@coterie/options";
+import type { Wait } from "@coterie/ports";
 import type { Link } from "@coterie/service-kit/internal/remote";
-import { type Logger, TimeoutError, type Wait } from "@coterie/host";
-import { type Middleware, useMiddleware } from "@coterie/host/internal";
-import { plainValue, splitList } from "@coterie/node-kit";
 import { ClusterOptionError } from "../errors.ts";
 import { defaultWaitMs } from "../handle.ts";
 import type { ServicesOptions } from "../services/options.ts";

@@ -1,10 +1,11 @@
 // All that `@coterie/client` exports. Its build fails if this file reaches the code of a node.
 
 import type { Coordination } from "@coterie/coordination";
-import type { Host, Wait } from "@coterie/host";
-import { checkMiddleware } from "@coterie/host/internal";
-import { checkNode, openLog, refuseUnknown } from "@coterie/node-kit";
+import { checkNode, type Host, openLog } from "@coterie/node-kit";
+import { checkMiddleware } from "@coterie/node-kit/internal";
 import type { Definitions, Objects } from "@coterie/objects";
+import { refuseUnknown } from "@coterie/options";
+import type { Wait } from "@coterie/ports";
 import type { Queues } from "@coterie/queue";
 import type { Store } from "@coterie/store";
 import type { TasksHandle } from "@coterie/tasks";

@@ -1,6 +1,6 @@
 import dns, { type LookupAddress, type LookupOptions } from "node:dns";
 import type { LookupFunction } from "node:net";
-import { LastAnswers } from "@coterie/host/internal";
+import { LastAnswers } from "@coterie/node-kit/internal";
 
 const loopback = [
   { address: "127.0.0.1", family: 4 },

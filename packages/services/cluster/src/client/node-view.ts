@@ -1,10 +1,11 @@
+import { Events } from "@coterie/node-kit";
+import type { Cancel, Wait } from "@coterie/ports";
 import {
   AccessDeniedError,
   type ErrorClasses,
   keepPolling,
   type Link,
 } from "@coterie/service-kit/internal/remote";
-import { type Cancel, Events, type Wait } from "@coterie/host";
 import type { ClusterEvents, ClusterHandle, ClusterStatus } from "../cluster.ts";
 import { ClusterBackupError, ClusterMemberError, ClusterOptionError } from "../errors.ts";
 import type { Operated, SentDecision, View } from "../gateway/operator-methods.ts";

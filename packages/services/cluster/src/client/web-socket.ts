@@ -1,8 +1,9 @@
 import { randomInt } from "node:crypto";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
+import { Patience } from "@coterie/node-kit";
+import { emitWarning } from "@coterie/options";
 import { AccessDeniedError, type Carrier } from "@coterie/service-kit/internal/remote";
-import { emitWarning, Patience } from "@coterie/node-kit";
 import type { WebSocket } from "ws";
 import { sharedLookup } from "./name-lookup.ts";
 

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import { oddUpTo } from "./next-change.ts";
 import type { Sizes } from "./quota.ts";
 

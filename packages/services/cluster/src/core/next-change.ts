@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import { chooseVoters, moveBetweenZones, moveIntoZone } from "./zones.ts";
 
 /** A node as gossip and the cluster's record describe it. */

@@ -1,5 +1,5 @@
 // How the cluster derives the limits of its groups from what the nodes can take.
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import { type DiskUse, historyOfDisk, type Pressure, quotaOfDisk, type Volume } from "./disk-budget.ts";
 
 /** The services whose data grows with their use. */

@@ -1,5 +1,6 @@
-import { NewerDataError, type NodeId } from "@coterie/host";
 import type { Consensus } from "@coterie/log-engine";
+import { NewerDataError } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import { type StateMachine, stateMachine } from "@coterie/state-machine";
 import type { BackupRights } from "../backup/ownership/policy.ts";
 import { thisRelease } from "./release.ts";

@@ -1,5 +1,6 @@
 // The cluster version says what nodes, clients and backups may write. See "Changing a format" in docs/formats.md.
-import { type DataFormat, formatFloor } from "@coterie/host/internal";
+import { formatFloor } from "@coterie/host/internal";
+import type { DataFormat } from "@coterie/node-kit/internal";
 
 export interface Release {
   readonly name: string;

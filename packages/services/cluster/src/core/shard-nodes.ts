@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import { shardNames } from "@coterie/store/internal/face";
 import type { KnownNode, VoterSettings } from "./next-change.ts";
 

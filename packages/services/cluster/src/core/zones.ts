@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 
 /** Returns a node's zone. Undefined if the node names none, or if gossip does not know the node. */
 export type ZoneOf = (id: NodeId) => string | undefined;

@@ -1,3 +1,6 @@
+import { defaultPrefix, type Views } from "@coterie/objects/internal/remote";
+import { OptionError } from "@coterie/options";
+import type { Wait } from "@coterie/ports";
 import {
   type Call,
   type Check,
@@ -10,8 +13,6 @@ import {
   text,
   whole,
 } from "@coterie/service-kit/internal/gateway";
-import { OptionError, type Wait } from "@coterie/host";
-import { defaultPrefix, type Views } from "@coterie/objects/internal/remote";
 import type { ClientsQuery, Inspector } from "../inspector.ts";
 import { readableProblems } from "../problems/readable.ts";
 

@@ -1,5 +1,4 @@
-import type { Host } from "@coterie/host";
-import { allowingForLinks } from "@coterie/node-kit";
+import { allowingForLinks, type Host } from "@coterie/node-kit";
 import type { Group, OpenGroups } from "@coterie/service-kit/internal/node";
 
 /** A follower is late if catching up takes this long, plus some round trips to its leader. */

@@ -1,6 +1,15 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
-import { AccessDeniedError, type Carrier, drainMs, frameBytesMax } from "@coterie/service-kit/internal/remote";
+import {
+  BusyError,
+  type Deadline,
+  errorText,
+  StoppedError,
+  sleep,
+  TimeoutError,
+  within,
+} from "@coterie/node-kit";
+import type { Cancel, Wait } from "@coterie/ports";
 import {
   type Access,
   type Call,
@@ -10,8 +19,12 @@ import {
   type Methods,
   oneOf,
 } from "@coterie/service-kit/internal/gateway";
-import { BusyError, type Cancel, StoppedError, sleep, TimeoutError, type Wait } from "@coterie/host";
-import { type Deadline, errorText, within } from "@coterie/node-kit";
+import {
+  AccessDeniedError,
+  type Carrier,
+  drainMs,
+  frameBytesMax,
+} from "@coterie/service-kit/internal/remote";
 import { diskRoomOf } from "@coterie/storage";
 import type { WebSocketServer } from "ws";
 import { isConnectRequest, subprotocol, webSocketCarrier } from "../client/web-socket.ts";

@@ -1,5 +1,6 @@
 // What a client needs for `status`, `ready`, `backup` and the other members of a handle that are about the nodes.
 
+import { BusyError, sleepUntil, withoutContext } from "@coterie/node-kit";
 import {
   type Call,
   type Caller,
@@ -12,8 +13,6 @@ import {
   text,
   whole,
 } from "@coterie/service-kit/internal/gateway";
-import { BusyError, withoutContext } from "@coterie/host";
-import { sleepUntil } from "@coterie/node-kit";
 import type { ClusterHandle, ClusterStatus, Decision, ReadyOptions, TransferOptions } from "../cluster.ts";
 import { ClusterBackupError } from "../errors.ts";
 import type { Measurements, NodeMeter } from "../metrics/node-meter.ts";

@@ -1,6 +1,7 @@
 import { addAbortListener, setMaxListeners } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { AccessDeniedError } from "@coterie/service-kit/internal/remote";
+import { errorText, isBytes, StoppedError, withoutContext } from "@coterie/node-kit";
+import { validTraceContext } from "@coterie/service-kit/internal";
 import {
   type Access,
   fieldsOf,
@@ -10,9 +11,6 @@ import {
   optional,
   text,
 } from "@coterie/service-kit/internal/gateway";
-import { StoppedError, withoutContext } from "@coterie/host";
-import { errorText, isBytes } from "@coterie/node-kit";
-import { isOwnViewRoute } from "@coterie/service-kit/internal/node";
 import {
   type ApiAnswer,
   type ApiRequest,
@@ -25,7 +23,8 @@ import {
   type Routes,
   runRoute,
 } from "@coterie/service-kit/internal/http-api";
-import { validTraceContext } from "@coterie/service-kit/internal";
+import { isOwnViewRoute } from "@coterie/service-kit/internal/node";
+import { AccessDeniedError } from "@coterie/service-kit/internal/remote";
 import type { ClusterHandle } from "../cluster.ts";
 import type { Inspector } from "../inspector.ts";
 import type { ReaderTokens } from "../tokens/reader-tokens.ts";

@@ -1,7 +1,8 @@
-import type { MemoryShare } from "@coterie/service-kit/internal/remote";
+import { sleep } from "@coterie/node-kit";
+import type { Clock } from "@coterie/ports";
 import type { GatewayLimits } from "@coterie/service-kit/internal/gateway";
-import { type Clock, sleep } from "@coterie/host";
 import { type ApiAnswer, json, Problem } from "@coterie/service-kit/internal/http-api";
+import type { MemoryShare } from "@coterie/service-kit/internal/remote";
 import type { HttpCall } from "./exchange.ts";
 
 const requestsMax = 2_048;

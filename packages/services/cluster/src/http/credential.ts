@@ -1,7 +1,7 @@
 import type { IncomingMessage } from "node:http";
-import { AccessDeniedError } from "@coterie/service-kit/internal/remote";
 import { hasFixedHost, isFromPage, isLocalRequest } from "@coterie/node-kit/web-server";
 import { fromLoopbackPort } from "@coterie/service-kit/internal/node";
+import { AccessDeniedError } from "@coterie/service-kit/internal/remote";
 import { hashOf } from "../tokens/tokens.ts";
 
 export const hashIfAny = (token: string | undefined): string | undefined =>

@@ -1,4 +1,5 @@
-import type { Cancel, Host } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
+import type { Cancel } from "@coterie/ports";
 import { type ApiAnswer, isStream, Problem } from "@coterie/service-kit/internal/http-api";
 import { type HttpHead, nextPartHeader } from "./exchange.ts";
 

@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
-import { AccessDeniedError } from "@coterie/service-kit/internal/remote";
+import { activeTracer, type TraceContext, traceIdIn, validTraceContext } from "@coterie/service-kit/internal";
 import {
   type ApiAnswer,
   answerSafely,
@@ -13,12 +13,7 @@ import {
   sendAnswer,
   wellFormed,
 } from "@coterie/service-kit/internal/http-api";
-import {
-  activeTracer,
-  type TraceContext,
-  traceIdIn,
-  validTraceContext,
-} from "@coterie/service-kit/internal";
+import { AccessDeniedError } from "@coterie/service-kit/internal/remote";
 import { tokenOf } from "./credential.ts";
 
 /** A request without its body, in a form that a client can pass on to its node. */

@@ -1,7 +1,7 @@
 import { addAbortListener } from "node:events";
-import { type Link, RequestMemory } from "@coterie/service-kit/internal/remote";
 import { errorText } from "@coterie/node-kit";
 import { type ApiAnswer, Problem } from "@coterie/service-kit/internal/http-api";
+import { type Link, RequestMemory } from "@coterie/service-kit/internal/remote";
 import { requestMemoryBytes } from "../heap.ts";
 import { HttpBudget } from "./budget.ts";
 import { exchange, type HttpCall, type HttpService, requestIdHeader } from "./exchange.ts";

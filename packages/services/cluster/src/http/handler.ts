@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { emitWarning, errorText } from "@coterie/node-kit";
+import { errorText } from "@coterie/node-kit";
+import { emitWarning } from "@coterie/options";
 
 export type HttpHandler = (request: IncomingMessage, response: ServerResponse) => boolean;
 

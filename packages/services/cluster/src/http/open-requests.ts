@@ -1,6 +1,6 @@
 import { setMaxListeners } from "node:events";
-import { type Clock, StoppedError } from "@coterie/host";
-import { endsWithin } from "@coterie/node-kit";
+import { endsWithin, StoppedError } from "@coterie/node-kit";
+import type { Clock } from "@coterie/ports";
 
 /** The HTTP requests that a node or a client answers before it closes or leaves. */
 export class OpenRequests {

@@ -1,7 +1,7 @@
 // The file `cluster/first-voters`, in folders up to format 3. The oldest ones have only this file, and the others keep a copy of
 // their origin's first voters in it.
-import type { NodeId } from "@coterie/host";
-import { type Disk, openAtomicFile } from "@coterie/storage";
+import type { Disk, NodeId } from "@coterie/ports";
+import { openAtomicFile } from "@coterie/storage";
 
 const [folder, name] = ["cluster", "first-voters"];
 

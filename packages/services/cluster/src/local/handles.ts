@@ -2,8 +2,7 @@
 // module use one registry, which holds only plain objects.
 import { realpathSync } from "node:fs";
 import { resolve } from "node:path";
-import { withoutContext } from "@coterie/host";
-import { errorText } from "@coterie/node-kit";
+import { errorText, withoutContext } from "@coterie/node-kit";
 import type { Definitions } from "@coterie/objects";
 import type { ClusterHandle } from "../cluster.ts";
 

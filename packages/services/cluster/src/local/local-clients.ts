@@ -1,7 +1,6 @@
 import type { Socket } from "node:net";
+import { errorText, type Host, withoutContext } from "@coterie/node-kit";
 import { frameBytesMax } from "@coterie/service-kit/internal/remote";
-import { type Host, withoutContext } from "@coterie/host";
-import { errorText } from "@coterie/node-kit";
 import { isDiskFull } from "@coterie/storage/errors";
 import type { ClusterNode } from "../node/cluster-node.ts";
 import { serveForwarded } from "./forwarding.ts";

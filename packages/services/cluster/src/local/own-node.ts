@@ -1,5 +1,5 @@
+import type { Wait } from "@coterie/ports";
 import { type Carrier, carrierPair } from "@coterie/service-kit/internal/remote";
-import type { Wait } from "@coterie/host";
 import type { ClusterNode } from "../node/cluster-node.ts";
 import type { Endpoint } from "./local-socket.ts";
 

@@ -1,9 +1,10 @@
 // A development server evaluates a module again after each edit, and perhaps Coterie's modules too. The module then opens another
 // handle in the same process, and nothing closes the earlier one. So the handlers of the latest handle replace those with the same
 // name. They return when that handle closes, because it may also belong to another module.
-import type { Wait } from "@coterie/host";
-import { attachToHook, decorated, type Reloader, type RunningSchedule } from "@coterie/host/internal";
+
+import { attachToHook, decorated, type Reloader, type RunningSchedule } from "@coterie/node-kit/internal";
 import { type Definitions, drainObjects, type Objects } from "@coterie/objects";
+import type { Wait } from "@coterie/ports";
 import type { ClusterHandle, ClusterObjectsOptions } from "../cluster.ts";
 import { type Handler, Handlers } from "./handles.ts";
 import { replaceableConsumer, replaceableLead, replaceableLoop } from "./replaceable.ts";

@@ -1,7 +1,7 @@
 // Handlers that a later handle can suspend. To their program, they seem to wait for work meanwhile, because it may exit when they end.
-import { type Host, StoppedError, type Wait } from "@coterie/host";
-import { handlerSignal } from "@coterie/host/internal";
-import { errorText, isError } from "@coterie/node-kit";
+import { errorText, type Host, isError, StoppedError } from "@coterie/node-kit";
+import { handlerSignal } from "@coterie/node-kit/internal";
+import type { Wait } from "@coterie/ports";
 import type { Consumer } from "@coterie/queue";
 import { ChangeWaiter } from "@coterie/service-kit/internal";
 import type { Handlers } from "./handles.ts";

@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import { splitList, warnOfSetting } from "@coterie/node-kit";
+import { splitList, warnOfSetting } from "@coterie/options";
 import { FolderInUseError } from "@coterie/storage";
 import { backupUrl } from "../backup/settings.ts";
 import type { ClusterOptions } from "../cluster-options.ts";

@@ -1,4 +1,5 @@
-import { type Cancel, type Clock, systemClock } from "@coterie/host";
+import { systemClock } from "@coterie/node-kit";
+import type { Cancel, Clock } from "@coterie/ports";
 
 const background: Clock = systemClock({ keepAlive: false });
 

@@ -1,6 +1,6 @@
 import type { JobListener, QueueLoad } from "@coterie/queue/internal/remote";
-import { Histogram, type HistogramData } from "@coterie/service-kit/internal/node";
 import { isReservedQueue } from "@coterie/service-kit/internal";
+import { Histogram, type HistogramData } from "@coterie/service-kit/internal/node";
 import { otherName } from "../problems/labels.ts";
 import { emptyJobSample, type JobSample, jobFields } from "./samples.ts";
 

@@ -1,7 +1,7 @@
 // The `# HELP` text of each metric, by type and by its key in `metrics()`. A test compares these tables with docs/reference/metrics.md.
 import { membershipDescription } from "@coterie/gossip/internal";
-import { healthDescription, transportDescription } from "@coterie/host/internal";
 import { groupsDescription, logDescription } from "@coterie/log-engine/internal";
+import { healthDescription, transportDescription } from "@coterie/node-kit/internal";
 import { hostGauges } from "@coterie/service-kit/internal/node";
 import { workerCounters } from "./worker-counters.ts";
 

@@ -1,6 +1,6 @@
-import type { Cancel, Host } from "@coterie/host";
 import { nextInstant } from "@coterie/log-engine";
-import { endsWithin } from "@coterie/node-kit";
+import { endsWithin, type Host } from "@coterie/node-kit";
+import type { Cancel } from "@coterie/ports";
 import type { Queues } from "@coterie/queue";
 import { type JobWatch, type QueueLoad, timeJobs } from "@coterie/queue/internal/remote";
 import {

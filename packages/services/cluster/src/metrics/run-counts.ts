@@ -1,5 +1,6 @@
-import { type Clock, withoutContext } from "@coterie/host";
+import { withoutContext } from "@coterie/node-kit";
 import type { Views } from "@coterie/objects/internal/remote";
+import type { Clock } from "@coterie/ports";
 import type { Inspector } from "../inspector.ts";
 import { otherName } from "../problems/labels.ts";
 

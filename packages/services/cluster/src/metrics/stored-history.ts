@@ -1,5 +1,5 @@
-import type { Disk, Host } from "@coterie/host";
-import { errorText } from "@coterie/node-kit";
+import { errorText, type Host } from "@coterie/node-kit";
+import type { Disk } from "@coterie/ports";
 import { type AtomicFile, openAtomicFile } from "@coterie/storage";
 import type { MetricsPeriod } from "../metrics-history.ts";
 import { HistoryTable, periods } from "./history-table.ts";

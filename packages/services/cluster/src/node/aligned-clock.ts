@@ -1,4 +1,4 @@
-import { type Host, withHost } from "@coterie/host";
+import { type Host, withHost } from "@coterie/node-kit";
 
 /** A multiple of the intervals of heartbeats and of session renewals. */
 const periodMs = 60_000;

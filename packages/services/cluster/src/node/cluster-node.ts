@@ -1,10 +1,10 @@
 import type { Coordination } from "@coterie/coordination";
 import type { DocumentOpener, DocumentServer } from "@coterie/crdt-sync";
 import type { Membership } from "@coterie/gossip";
-import type { Host, NodeId, Wait } from "@coterie/host";
-import { allowingForLinks } from "@coterie/node-kit";
+import { allowingForLinks, type Host } from "@coterie/node-kit";
 import type { Definitions, Objects } from "@coterie/objects";
 import { reachJobs } from "@coterie/objects/internal";
+import type { NodeId, Wait } from "@coterie/ports";
 import type { Queues } from "@coterie/queue";
 import { collectReports, type OwnView, statusOfAll } from "@coterie/service-kit/internal/node";
 import type { Store } from "@coterie/store";

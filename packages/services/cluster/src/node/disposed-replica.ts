@@ -1,4 +1,5 @@
-import type { Cancel, Host } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
+import type { Cancel } from "@coterie/ports";
 import { StoppedError } from "@coterie/raft";
 import type { NodeLife } from "./node-life.ts";
 

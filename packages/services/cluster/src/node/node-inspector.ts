@@ -1,5 +1,5 @@
-import { type Host, type NodeId, OptionError, type Wait, withoutContext } from "@coterie/host";
-import type { Deadline } from "@coterie/node-kit";
+import { type Deadline, type Host, withoutContext } from "@coterie/node-kit";
+import type { Method, Rpc } from "@coterie/node-kit/rpc";
 import {
   defaultPrefix,
   ObjectsInspector,
@@ -7,9 +7,10 @@ import {
   prefixesOn,
   type Views,
 } from "@coterie/objects/internal/remote";
+import { OptionError } from "@coterie/options";
+import type { NodeId, Wait } from "@coterie/ports";
 import { type ListedProblem, nodeCall } from "@coterie/service-kit/internal/node";
 import type { Store } from "@coterie/store";
-import type { Method, Rpc } from "@coterie/transport";
 import { deadlineOf } from "../handle.ts";
 import type { ClientsQuery, ClientsView, ClientView, Inspector } from "../inspector.ts";
 import { joined } from "../problems/problem-list.ts";

@@ -1,5 +1,5 @@
-import { type Host, StoppedError, type Wait } from "@coterie/host";
-import type { Deadline } from "@coterie/node-kit";
+import { type Deadline, type Host, StoppedError } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
 import { deadlineOf, defaultWaitMs } from "../handle.ts";
 
 export const closedError = (): Error => new StoppedError("The cluster node was closed.");

@@ -1,10 +1,11 @@
-import { realStateDisk } from "@coterie/service-kit/internal/disk";
-import { NewerDataError, type NodeId, OptionError, type Wait, withHost } from "@coterie/host";
 import { PartStack } from "@coterie/host/internal";
 import { hastenFirstElection } from "@coterie/log-engine";
-import { Deadline, endsWithin, errorText } from "@coterie/node-kit";
+import { Deadline, endsWithin, errorText, NewerDataError, withHost } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
+import type { NodeId, Wait } from "@coterie/ports";
 import type { RaftGroups } from "@coterie/raft";
 import { committedLogOf, refuseForwarded } from "@coterie/replication";
+import { realStateDisk } from "@coterie/service-kit/internal/disk";
 import type { Group } from "@coterie/service-kit/internal/node";
 import { addGroup } from "../peers/groups.ts";
 import { type JumpParts, NumberJump } from "../recovery/number-jump.ts";

@@ -1,7 +1,6 @@
 import type { Membership } from "@coterie/gossip";
-import { type Host, withHost } from "@coterie/host";
 import { PartStack } from "@coterie/host/internal";
-import { requireHost } from "@coterie/node-kit";
+import { type Host, requireHost, withHost } from "@coterie/node-kit";
 import { createRaftGroups, type RaftGroupsOptions } from "@coterie/raft";
 import { placeLeaders } from "@coterie/replication";
 import { type Group, onOwnView, openCalls } from "@coterie/service-kit/internal/node";

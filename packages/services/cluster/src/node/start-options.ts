@@ -1,5 +1,6 @@
-import type { Clock, NodeId } from "@coterie/host";
-import { type Chosen, chooseOptions, type Log } from "@coterie/node-kit";
+import type { Log } from "@coterie/node-kit";
+import { type Chosen, chooseOptions } from "@coterie/options";
+import type { Clock, NodeId } from "@coterie/ports";
 import type { RaftGroupsOptions } from "@coterie/raft";
 import type { OwnView, onOwnView } from "@coterie/service-kit/internal/node";
 import type { BackupSource, Restore } from "../backup/restore/restore.ts";

@@ -1,7 +1,7 @@
 import type { DocumentServer } from "@coterie/crdt-sync";
 import type { Membership } from "@coterie/gossip";
-import { type Host, type NodeId, TimeoutError, type Wait } from "@coterie/host";
-import type { Deadline } from "@coterie/node-kit";
+import { type Deadline, type Host, TimeoutError } from "@coterie/node-kit";
+import type { NodeId, Wait } from "@coterie/ports";
 import type { Queues } from "@coterie/queue";
 import type { Store } from "@coterie/store";
 import { finishReplay } from "../backup/restore/replay.ts";

@@ -1,6 +1,6 @@
-import { type Clock, StoppedError, type Wait } from "@coterie/host";
 import type { ProposeOptions } from "@coterie/log-engine";
-import { endsWithin } from "@coterie/node-kit";
+import { endsWithin, StoppedError } from "@coterie/node-kit";
+import type { Clock, Wait } from "@coterie/ports";
 import { isWrite } from "../backup/ownership/own-writes.ts";
 
 interface Log {

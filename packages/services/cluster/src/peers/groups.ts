@@ -1,5 +1,5 @@
-import type { Group } from "@coterie/service-kit/internal/node";
 import { isChanging, awaitsVote as isUnlisted } from "@coterie/service-kit/internal";
+import type { Group } from "@coterie/service-kit/internal/node";
 
 /** The group whose state is the cluster's record. Each other group has the name of its service. */
 export const recordGroup = "cluster";

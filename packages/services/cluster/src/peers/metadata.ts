@@ -1,6 +1,6 @@
 // What nodes tell each other about themselves through gossip.
 import type { Member, Membership } from "@coterie/gossip";
-import { StoppedError } from "@coterie/host";
+import { StoppedError } from "@coterie/node-kit";
 import type { Pressure } from "../core/disk-budget.ts";
 import type { Capacity, Offer, Space } from "../core/quota.ts";
 import type { Release } from "../core/release.ts";

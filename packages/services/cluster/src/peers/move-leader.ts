@@ -1,7 +1,7 @@
-import type { NodeId } from "@coterie/host";
 import { type Deadline, errorText } from "@coterie/node-kit";
+import { RemoteError, type Rpc } from "@coterie/node-kit/rpc";
+import type { NodeId } from "@coterie/ports";
 import { type GroupStatus, transfer } from "@coterie/service-kit/internal/node";
-import { RemoteError, type Rpc } from "@coterie/transport";
 import { ClusterMemberError } from "../errors.ts";
 
 const answerMs = 3_000;

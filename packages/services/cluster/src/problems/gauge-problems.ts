@@ -1,4 +1,4 @@
-import type { Clock } from "@coterie/host";
+import type { Clock } from "@coterie/ports";
 import type { GroupMeasurement, ListedProblem } from "@coterie/service-kit/internal/node";
 import type { ClusterStatus } from "../cluster.ts";
 import type { JobMeasurement } from "../metrics/job-totals.ts";

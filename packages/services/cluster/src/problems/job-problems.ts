@@ -1,7 +1,7 @@
 import type { Deadline } from "@coterie/node-kit";
 import type { MessageInfo, Queue, QueueInfo, Queues } from "@coterie/queue";
-import { counted, type ListedProblem, numberText } from "@coterie/service-kit/internal/node";
 import { type InternalQueue, internalQueueOf } from "@coterie/service-kit/internal";
+import { counted, type ListedProblem, numberText } from "@coterie/service-kit/internal/node";
 import type { MetricsHistory } from "../metrics-history.ts";
 import { namesPerKindMax } from "./labels.ts";
 

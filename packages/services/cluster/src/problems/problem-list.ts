@@ -1,5 +1,5 @@
-import type { Clock, Wait } from "@coterie/host";
 import { Deadline, errorText } from "@coterie/node-kit";
+import type { Clock, Wait } from "@coterie/ports";
 import { type ListedProblem, statusProblems } from "@coterie/service-kit/internal/node";
 import type { ClusterStatus } from "../cluster.ts";
 

@@ -1,7 +1,7 @@
 import type { Member, Membership } from "@coterie/gossip";
-import type { Cancel, Host } from "@coterie/host";
 import { nextInstant } from "@coterie/log-engine";
-import type { Deadline } from "@coterie/node-kit";
+import type { Deadline, Host } from "@coterie/node-kit";
+import type { Cancel } from "@coterie/ports";
 import type { OpenGroups } from "@coterie/service-kit/internal/node";
 import { awaitsVote } from "../peers/groups.ts";
 import { publish } from "../peers/metadata.ts";

@@ -1,8 +1,9 @@
 // Problems name queues and workflows, and quote keys and errors. Every route for tokens filters them here.
-import type { Access } from "@coterie/service-kit/internal/gateway";
+
 import { defaultPrefix } from "@coterie/objects/internal/remote";
-import { type ListedProblem, listedWork } from "@coterie/service-kit/internal/node";
 import { internalQueueOf } from "@coterie/service-kit/internal";
+import type { Access } from "@coterie/service-kit/internal/gateway";
+import { type ListedProblem, listedWork } from "@coterie/service-kit/internal/node";
 import type { ClusterStatus } from "../cluster.ts";
 import { otherName } from "./labels.ts";
 

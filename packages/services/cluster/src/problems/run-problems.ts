@@ -1,7 +1,7 @@
-import type { Clock } from "@coterie/host";
 import type { Deadline } from "@coterie/node-kit";
 import { HeldSlots, Reading } from "@coterie/objects/internal";
 import { defaultPrefix, type Views } from "@coterie/objects/internal/remote";
+import type { Clock } from "@coterie/ports";
 import type { Queues } from "@coterie/queue";
 import { counted, type ListedProblem, shortened } from "@coterie/service-kit/internal/node";
 import type { Store } from "@coterie/store";

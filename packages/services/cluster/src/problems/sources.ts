@@ -1,6 +1,6 @@
-import type { Clock } from "@coterie/host";
 import { pausedKey, resumeAdvice } from "@coterie/objects/internal";
 import type { Views } from "@coterie/objects/internal/remote";
+import type { Clock } from "@coterie/ports";
 import type { Queues } from "@coterie/queue";
 import { type ListedProblem, listedWork } from "@coterie/service-kit/internal/node";
 import type { Store } from "@coterie/store";

@@ -1,5 +1,5 @@
 import type { Membership } from "@coterie/gossip";
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { DecisionLog } from "../node/members/decision-log.ts";
 
 /** A voter that has stopped cleanly, or that this node has not met yet, may only be restarting. */

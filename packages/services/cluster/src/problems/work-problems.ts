@@ -1,7 +1,7 @@
-import type { Host } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
 import type { JobWatch, LongWait } from "@coterie/queue/internal/remote";
-import { workSubjects } from "@coterie/service-kit/internal/node";
 import { type InternalQueue, internalQueueOf, isReservedQueue } from "@coterie/service-kit/internal";
+import { workSubjects } from "@coterie/service-kit/internal/node";
 import type { WorkProblem } from "../cluster.ts";
 import type { RunCount } from "../metrics/run-counts.ts";
 import { namesPerKindMax, otherName } from "./labels.ts";

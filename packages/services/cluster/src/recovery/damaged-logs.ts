@@ -1,11 +1,12 @@
 import type { Membership } from "@coterie/gossip";
-import { type Host, type NodeId, StoppedError } from "@coterie/host";
 import { discardGroups } from "@coterie/log-engine";
+import { type Host, StoppedError } from "@coterie/node-kit";
+import type { Rpc } from "@coterie/node-kit/rpc";
+import type { NodeId } from "@coterie/ports";
 import type { RaftGroups } from "@coterie/raft";
 import { awaitGoodCopy } from "@coterie/service-kit/internal/node";
 import { isDamage, JournalCorruptError } from "@coterie/storage";
 import { noteLeftShard } from "@coterie/store/internal/face";
-import type { Rpc } from "@coterie/transport";
 import type { Origin } from "../node/founding/origin.ts";
 import { recordGroup } from "../peers/groups.ts";
 

@@ -1,5 +1,4 @@
-import { type Host, StoppedError, sleep, withoutContext } from "@coterie/host";
-import { errorText } from "@coterie/node-kit";
+import { errorText, type Host, StoppedError, sleep, withoutContext } from "@coterie/node-kit";
 import type { Group } from "@coterie/service-kit/internal/node";
 import type { RecordLog } from "../core/record.ts";
 import { groupsOf } from "../core/shard-nodes.ts";

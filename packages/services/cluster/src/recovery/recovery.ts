@@ -1,8 +1,7 @@
-import type { NodeId } from "@coterie/host";
+import type { Disk, NodeId } from "@coterie/ports";
 import { type GroupsRecoveryReport, recoverGroups } from "@coterie/raft";
-import { recovering, recoverNode } from "@coterie/service-kit/internal/node";
 import { Marker } from "@coterie/service-kit/internal";
-import type { Disk } from "@coterie/storage";
+import { recovering, recoverNode } from "@coterie/service-kit/internal/node";
 import { hasLeftShard, recoveredShards, shardNames } from "@coterie/store/internal/face";
 import { ClusterOptionError } from "../errors.ts";
 import { shardsMax } from "../options.ts";

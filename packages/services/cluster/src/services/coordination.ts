@@ -1,7 +1,7 @@
 import { type Coordination, createCoordination } from "@coterie/coordination";
 import { coordinationFloor, coordinationMachine } from "@coterie/coordination/internal";
 import { coordinationMethods } from "@coterie/coordination/internal/remote";
-import { sleep } from "@coterie/host";
+import { sleep } from "@coterie/node-kit";
 import { floorVersion } from "../core/release.ts";
 import type { FormerProcess, ServiceDescription, ServiceMachine } from "./description.ts";
 import { coordinationOnClients } from "./on-clients.ts";

@@ -1,8 +1,9 @@
-import type { Link } from "@coterie/service-kit/internal/remote";
-import type { Gateway, Methods } from "@coterie/service-kit/internal/gateway";
-import type { Host, NodeId, Wait } from "@coterie/host";
 import type { Consensus } from "@coterie/log-engine";
+import type { Host } from "@coterie/node-kit";
+import type { NodeId, Wait } from "@coterie/ports";
 import type { GroupOptions } from "@coterie/service-kit/internal";
+import type { Gateway, Methods } from "@coterie/service-kit/internal/gateway";
+import type { Link } from "@coterie/service-kit/internal/remote";
 import type { AnyStateMachine } from "@coterie/state-machine";
 import type { ShardCounts } from "../core/shard-nodes.ts";
 import type { NodeMeter } from "../metrics/node-meter.ts";

@@ -1,4 +1,4 @@
-import { type Host, NewerDataError } from "@coterie/host";
+import { type Host, NewerDataError } from "@coterie/node-kit";
 import type { ClusterRecord } from "../core/record.ts";
 import type { ShardCounts } from "../core/shard-nodes.ts";
 import { coordinationService } from "./coordination.ts";

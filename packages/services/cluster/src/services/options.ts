@@ -1,7 +1,7 @@
 import type { CoordinationOptions } from "@coterie/coordination";
 import type { ServeOptions } from "@coterie/crdt-sync";
-import type { Wait } from "@coterie/host";
-import { refuseUnknown } from "@coterie/node-kit";
+import { refuseUnknown } from "@coterie/options";
+import type { Wait } from "@coterie/ports";
 import type { QueuesOptions } from "@coterie/queue";
 import type { StoreOptions } from "@coterie/store";
 import type { TasksOptions } from "@coterie/tasks";

@@ -1,5 +1,5 @@
 import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
-import { warnOfSetting } from "@coterie/node-kit";
+import { warnOfSetting } from "@coterie/options";
 import { ClusterOptionError } from "../errors.ts";
 
 const defaultPort = 7201;

@@ -1,4 +1,4 @@
-import { plainValue } from "@coterie/node-kit";
+import { plainValue } from "@coterie/options";
 import type { CertificateOptions } from "@coterie/transport";
 import { ClusterOptionError } from "../errors.ts";
 

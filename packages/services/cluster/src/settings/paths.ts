@@ -1,7 +1,7 @@
 import { existsSync, realpathSync } from "node:fs";
 import { homedir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
-import { plainValue, unexpandedVariable, unquote, warnOfSetting } from "@coterie/node-kit";
+import { plainValue, unexpandedVariable, unquote, warnOfSetting } from "@coterie/options";
 import { ClusterOptionError } from "../errors.ts";
 
 const setting = "directory (COTERIE_DATA)";

@@ -1,5 +1,5 @@
 import { addressesOfSeed } from "@coterie/gossip";
-import { unquote, warnOfSetting } from "@coterie/node-kit";
+import { unquote, warnOfSetting } from "@coterie/options";
 import { fileDisk } from "@coterie/storage";
 import { createZmqTransport, keysFromSecret, whyGuessable } from "@coterie/transport";
 import { refuseGuessable } from "@coterie/transport/internal";

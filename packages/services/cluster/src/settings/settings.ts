@@ -1,7 +1,7 @@
 import { hostname } from "node:os";
 import { isSeed } from "@coterie/gossip";
-import { folderOwner, type NodeId, withoutContext } from "@coterie/host";
-import { refuseMisspelledVariables } from "@coterie/host/internal";
+import { folderOwner } from "@coterie/host";
+import { withoutContext } from "@coterie/node-kit";
 import {
   parseDuration,
   plainValue,
@@ -9,7 +9,9 @@ import {
   unexpandedVariable,
   unquote,
   warnOfSetting,
-} from "@coterie/node-kit";
+} from "@coterie/options";
+import { refuseMisspelledVariables } from "@coterie/options/internal";
+import type { NodeId } from "@coterie/ports";
 import type { CertificateOptions } from "@coterie/transport";
 import type { BackupOptions, Environment, RestoreOptions } from "../backup/settings.ts";
 import { ClusterOptionError } from "../errors.ts";

@@ -1,4 +1,4 @@
-import type { Poller } from "@coterie/host/internal";
+import type { Poller } from "@coterie/node-kit/internal";
 import type { Objects } from "@coterie/objects";
 import { inspectObjects } from "@coterie/objects/internal";
 import { ClusterOptionError } from "../errors.ts";

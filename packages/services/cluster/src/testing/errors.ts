@@ -1,4 +1,4 @@
-import { shareClass } from "@coterie/node-kit";
+import { shareClass } from "@coterie/options";
 
 /**
  * A test of `simulateCluster` has failed. The message tells which faults have led to the failure, and how to replay it.

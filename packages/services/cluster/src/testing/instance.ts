@@ -1,7 +1,8 @@
-import { type Host, StoppedError, type Wait } from "@coterie/host";
-import { decorated } from "@coterie/host/internal";
+import { type Host, StoppedError } from "@coterie/node-kit";
+import { decorated } from "@coterie/node-kit/internal";
 import { createObjects } from "@coterie/objects";
 import { reachJobs } from "@coterie/objects/internal";
+import type { Wait } from "@coterie/ports";
 import type { TasksHandle } from "@coterie/tasks";
 import { nodeTasks } from "@coterie/tasks/internal/remote";
 import type { ClusterHandle } from "../cluster.ts";

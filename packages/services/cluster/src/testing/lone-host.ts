@@ -1,7 +1,7 @@
-import { type Clock, type Host, seededRandom } from "@coterie/host";
-import { MetricsRegistry } from "@coterie/node-kit";
-import { type Disk, memoryDisk } from "@coterie/storage";
-import { type Channel, type Codec, NobodyAnsweredError, type Transport } from "@coterie/transport";
+import { type Host, MetricsRegistry, seededRandom } from "@coterie/node-kit";
+import type { Channel, Clock, Codec, Disk, Transport } from "@coterie/ports";
+import { memoryDisk } from "@coterie/storage";
+import { NobodyAnsweredError } from "@coterie/transport";
 
 /** Connects the hosts of one test: what receives a message, by host and channel. */
 export type Receivers = Map<string, (from: string, bytes: Uint8Array) => void>;

@@ -1,4 +1,5 @@
-import { type Cancel, type Clock, withoutContext } from "@coterie/host";
+import { withoutContext } from "@coterie/node-kit";
+import type { Cancel, Clock } from "@coterie/ports";
 import { microtasksDone, real } from "./real.ts";
 
 /** A timer of up to this length paces a call, such as the writes of a stream. It also fires in real time. */

@@ -1,7 +1,8 @@
 import { createMembership } from "@coterie/gossip";
-import { type Host, StoppedError, systemClock, type Wait } from "@coterie/host";
-import { attachToHook, checkMiddleware, decorated, useMiddleware } from "@coterie/host/internal";
-import { refuseUnknown } from "@coterie/node-kit";
+import { type Host, StoppedError, systemClock } from "@coterie/node-kit";
+import { attachToHook, checkMiddleware, decorated, useMiddleware } from "@coterie/node-kit/internal";
+import { refuseUnknown } from "@coterie/options";
+import type { Wait } from "@coterie/ports";
 import { lengthenLeases } from "@coterie/store/internal";
 import type { ClientOptions } from "../client/connect.ts";
 import type { ClusterHandle } from "../cluster.ts";

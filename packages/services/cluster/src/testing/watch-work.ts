@@ -1,5 +1,5 @@
-import type { Host } from "@coterie/host";
-import { attachToHook, type WatchedCall } from "@coterie/host/internal";
+import type { Host } from "@coterie/node-kit";
+import { attachToHook, type WatchedCall } from "@coterie/node-kit/internal";
 import type { ClusterHandle } from "../cluster.ts";
 import { brief } from "./story.ts";
 import { type CallWatcher, watchCalls, withServices } from "./with-services.ts";

@@ -1,6 +1,6 @@
-import type { Wait } from "@coterie/host";
-import { decorated } from "@coterie/host/internal";
+import { decorated } from "@coterie/node-kit/internal";
 import { createObjects, type Definitions } from "@coterie/objects";
+import type { Wait } from "@coterie/ports";
 import type { ClusterHandle } from "../cluster.ts";
 import { ClusterObjects, haveSameTypes } from "../cluster-objects.ts";
 

@@ -1,6 +1,7 @@
 // A test gets decorators of some services. The node itself uses the services as they are.
-import type { Wait } from "@coterie/host";
-import { decorated } from "@coterie/host/internal";
+
+import { decorated } from "@coterie/node-kit/internal";
+import type { Wait } from "@coterie/ports";
 import type { ClusterHandle, ClusterServices } from "../cluster.ts";
 
 type Decorators = {

@@ -1,8 +1,8 @@
 // The messages between the application's thread and the thread of its node, apart from the client's calls.
 
 import type { MessagePort } from "node:worker_threads";
+import type { LogFields, LogLevel } from "@coterie/node-kit";
 import type { SentError } from "@coterie/service-kit/internal/remote";
-import type { LogFields, LogLevel } from "@coterie/host";
 import type { ClusterOptions } from "../cluster-options.ts";
 import type { Endpoint } from "../local/local-socket.ts";
 import type { CredentialsRequest } from "./credentials.ts";

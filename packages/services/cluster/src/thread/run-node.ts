@@ -1,6 +1,6 @@
 import type { MessagePort } from "node:worker_threads";
+import type { Logger, LogLevel } from "@coterie/node-kit";
 import { sentError } from "@coterie/service-kit/internal/remote";
-import type { Logger, LogLevel } from "@coterie/host";
 import { ClusterOptionError } from "../errors.ts";
 import type { Endpoint } from "../local/local-socket.ts";
 import { after } from "../local/timers.ts";

@@ -1,3 +1,6 @@
+import { errorText, within, withoutContext } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
+import type { Cancel } from "@coterie/ports";
 import {
   AccessDeniedError,
   type Carrier,
@@ -7,8 +10,6 @@ import {
   type TokenLife,
   type Welcome,
 } from "@coterie/service-kit/internal/remote";
-import { type Cancel, OptionError, withoutContext } from "@coterie/host";
-import { errorText, within } from "@coterie/node-kit";
 import { checkedToken, type TokenSource } from "./token-source.ts";
 
 export type TokenDial = (signal: AbortSignal, token: string | undefined) => Promise<Carrier>;

@@ -1,9 +1,9 @@
 import { timingSafeEqual } from "node:crypto";
 import { setMaxListeners } from "node:events";
-import { AccessDeniedError } from "@coterie/service-kit/internal/remote";
+import { allowingForLinks, type Host, StoppedError, sleep, withoutContext } from "@coterie/node-kit";
+import type { Cancel, Wait } from "@coterie/ports";
 import { Access } from "@coterie/service-kit/internal/gateway";
-import { type Cancel, type Host, StoppedError, sleep, type Wait, withoutContext } from "@coterie/host";
-import { allowingForLinks } from "@coterie/node-kit";
+import { AccessDeniedError } from "@coterie/service-kit/internal/remote";
 import type { ClusterRecord, RecordLog } from "../core/record.ts";
 import { hasExpired, type TokenTable } from "../core/token-table.ts";
 import type { KnownToken } from "./token-options.ts";

@@ -1,5 +1,5 @@
 // Reads tokens and their scopes from a text. A token without scopes allows everything, so no other word may pass for a token.
-import { splitList } from "@coterie/node-kit";
+import { splitList } from "@coterie/options";
 import { ClusterOptionError } from "../errors.ts";
 import { allScope, parseScope } from "./token-scopes.ts";
 

@@ -1,4 +1,5 @@
-import { AccessDeniedError } from "@coterie/service-kit/internal/remote";
+import type { Deadline } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
 import {
   type Access,
   type Check,
@@ -8,8 +9,7 @@ import {
   optional,
   text,
 } from "@coterie/service-kit/internal/gateway";
-import type { Wait } from "@coterie/host";
-import type { Deadline } from "@coterie/node-kit";
+import { AccessDeniedError } from "@coterie/service-kit/internal/remote";
 import { tokensMax } from "../core/token-table.ts";
 import { ClusterOptionError } from "../errors.ts";
 import { deadlineOf } from "../handle.ts";

@@ -1,5 +1,5 @@
+import { chooseOptions, type OptionTable, warnOfSetting } from "@coterie/options";
 import { defaultLimits, type GatewayLimits } from "@coterie/service-kit/internal/gateway";
-import { chooseOptions, type OptionTable, warnOfSetting } from "@coterie/node-kit";
 import { whyGuessable } from "@coterie/transport";
 import { ClusterOptionError } from "../errors.ts";
 import { consistsOfWords, readsLikeName, refuseStrayWords, tokensIn, tokensSetting } from "./token-list.ts";

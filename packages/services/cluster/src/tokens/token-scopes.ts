@@ -1,5 +1,5 @@
-import type { Right, Scope } from "@coterie/service-kit/internal/gateway";
 import { reportQueueOf } from "@coterie/objects/internal";
+import type { Right, Scope } from "@coterie/service-kit/internal/gateway";
 import { ClusterOptionError } from "../errors.ts";
 
 /** The scope that allows everything, also in services that are added later. */

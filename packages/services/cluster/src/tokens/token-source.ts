@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { plainValue } from "@coterie/node-kit";
+import { plainValue } from "@coterie/options";
 import { ClusterOptionError } from "../errors.ts";
 
 type TokenFunction = (call: { readonly signal: AbortSignal }) => string | Promise<string>;

@@ -1,5 +1,6 @@
+import type { Host } from "@coterie/node-kit";
+import type { Cancel } from "@coterie/ports";
 import { expiringMsOf } from "@coterie/service-kit/internal/remote";
-import type { Cancel, Host } from "@coterie/host";
 import type { TokenInfo } from "./tokens.ts";
 
 /** An HTTP client has no lasting connection, so its token counts as used for this long after a request. */

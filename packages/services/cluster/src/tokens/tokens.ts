@@ -1,6 +1,6 @@
 import { createHash, randomBytes } from "node:crypto";
+import type { Wait } from "@coterie/ports";
 import { AccessDeniedError, type Link } from "@coterie/service-kit/internal/remote";
-import type { Wait } from "@coterie/host";
 import { ClusterOptionError } from "../errors.ts";
 
 /** Options of `tokens.create`. */

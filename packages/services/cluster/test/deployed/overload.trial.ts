@@ -1,9 +1,9 @@
-import { simulatedDialer } from "@coterie/service-kit/internal/testing";
+import { burst, callersOf, linkOf, slowHost } from "@coterie/consensus-suites/test/loaded-group";
 import { createMembership } from "@coterie/gossip";
 import { sleep } from "@coterie/host";
 import { defineWorkflow } from "@coterie/objects/workflows";
-import { burst, callersOf, linkOf, slowHost } from "@coterie/consensus-suites/test/loaded-group";
 import { answerSafely } from "@coterie/service-kit/internal/http-api";
+import { simulatedDialer } from "@coterie/service-kit/internal/testing";
 import { calmNetwork, World } from "@coterie/simulation";
 import { Replica } from "@coterie/state-machine";
 import test from "ava";

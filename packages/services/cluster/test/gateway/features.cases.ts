@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { mock } from "node:test";
-import { features, Link, MissingFeatures } from "@coterie/service-kit/internal/remote";
 import { Gateway } from "@coterie/service-kit/internal/gateway";
+import { features, Link, MissingFeatures } from "@coterie/service-kit/internal/remote";
 import { values } from "@coterie/state-machine";
 import test from "ava";
 import { defineObject, OptionError, UnsupportedError } from "../../src/index.ts";

@@ -1,7 +1,7 @@
 // The program disposes of a service that belongs to its cluster.
 
-import { Link } from "@coterie/service-kit/internal/remote";
 import { defineObject } from "@coterie/objects";
+import { Link } from "@coterie/service-kit/internal/remote";
 import test from "ava";
 import { openClient } from "../../src/client/connect.ts";
 import { began, codeOf, Nodes, sleep } from "../support/nodes.ts";

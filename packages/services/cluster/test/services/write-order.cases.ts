@@ -1,7 +1,8 @@
 // Writes that a program does not await take effect in the order of their calls, whatever happens to the leader.
+
+import { createMembership } from "@coterie/gossip";
 import { Link } from "@coterie/service-kit/internal/remote";
 import { acceptSimulated, simulatedDialer } from "@coterie/service-kit/internal/testing";
-import { createMembership } from "@coterie/gossip";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { openClient } from "../../src/client/connect.ts";

@@ -1,7 +1,8 @@
 // These tests watch the process's warnings, so they run one after another.
 import { setTimeout as sleep } from "node:timers/promises";
-import { emitWarning, openLog } from "@coterie/node-kit";
+import { openLog } from "@coterie/node-kit";
 import { defineWorkflow } from "@coterie/objects/workflows";
+import { emitWarning } from "@coterie/options";
 import { temporaryFolder } from "@coterie/test-support";
 import { jsonCodec } from "@coterie/transport";
 import test from "ava";

@@ -1,9 +1,9 @@
 import { equal } from "node:assert/strict";
-import { carrierPair, Link } from "@coterie/service-kit/internal/remote";
 import { createMembership } from "@coterie/gossip";
 import { type Clock, type Host, withHost, withTransport } from "@coterie/host";
 import { defineObject } from "@coterie/objects";
 import { defineWorkflow, runsOf } from "@coterie/objects/workflows";
+import { carrierPair, Link } from "@coterie/service-kit/internal/remote";
 import { World } from "@coterie/simulation";
 import { openClient } from "../../src/client/connect.ts";
 import type { ClusterHandle } from "../../src/index.ts";

@@ -1,6 +1,6 @@
-import { carrierPair, Link } from "@coterie/service-kit/internal/remote";
 import { reportQueueOf } from "@coterie/objects/internal";
 import { onOwnView } from "@coterie/service-kit/internal/node";
+import { carrierPair, Link } from "@coterie/service-kit/internal/remote";
 import { ManualClock } from "@coterie/test-support";
 import test from "ava";
 import { changeTokens, noTokens, tokensMax } from "../../src/core/token-table.ts";

@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { connect, createServer } from "node:net";
+import { sleep, systemClock } from "@coterie/host";
 import { carrierPair } from "@coterie/service-kit/internal/remote";
 import { acceptSimulated, simulatedDialer } from "@coterie/service-kit/internal/testing";
-import { sleep, systemClock } from "@coterie/host";
 import test from "ava";
 import { WebSocketServer } from "ws";
 import { webSocketCarrier, webSocketDialer } from "../../src/client/web-socket.ts";

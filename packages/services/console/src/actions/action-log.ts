@@ -1,5 +1,6 @@
-import type { Clock } from "@coterie/host";
-import { emitWarning, endsWithin, errorText, withTimeLimit } from "@coterie/node-kit";
+import { endsWithin, errorText, withTimeLimit } from "@coterie/node-kit";
+import { emitWarning } from "@coterie/options";
+import type { Clock } from "@coterie/ports";
 import { shortened } from "../format.ts";
 
 export const historyTitle = "Done here";

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
-import type { Clock } from "@coterie/host";
 import { errorText, withTimeLimit } from "@coterie/node-kit";
+import type { Clock } from "@coterie/ports";
 import { shortened } from "../format.ts";
 import type { ActionContext, Panel } from "../panel.ts";
 import type { Question } from "../views/question.ts";

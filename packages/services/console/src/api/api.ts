@@ -1,5 +1,6 @@
-import { emitWarning, errorText } from "@coterie/node-kit";
+import { errorText } from "@coterie/node-kit";
 import { isFromPage } from "@coterie/node-kit/web-server";
+import { emitWarning } from "@coterie/options";
 import {
   type ApiAnswer,
   type ApiRequest,

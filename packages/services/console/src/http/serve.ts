@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { emitWarning, errorText } from "@coterie/node-kit";
+import { errorText } from "@coterie/node-kit";
+import { emitWarning } from "@coterie/options";
 import { Problem } from "@coterie/service-kit/internal/http-api";
 import type { ConsoleRequest } from "../access.ts";
 import type { Pages } from "../console.ts";

@@ -1,4 +1,4 @@
-import { sleep } from "@coterie/host";
+import { sleep } from "@coterie/node-kit";
 import type { LivesPage, MessageLife, Queues } from "@coterie/queue";
 import { counted, numberText } from "../format.ts";
 import type { Page, Panel, Row, RowsQuery } from "../panel.ts";

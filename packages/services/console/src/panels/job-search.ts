@@ -1,5 +1,5 @@
 // Reads jobs from the queues and their history, the newest first.
-import { sleep } from "@coterie/host";
+import { sleep } from "@coterie/node-kit";
 import type { LivesPage, MessageInfo, MessageLife, Queues, SearchOptions } from "@coterie/queue";
 import { counted, durationText, numberIn } from "../format.ts";
 import type { Filter, Page, Row, RowsQuery } from "../panel.ts";

@@ -1,4 +1,4 @@
-import type { Clock } from "@coterie/host";
+import type { Clock } from "@coterie/ports";
 import type { Queues } from "@coterie/queue";
 import { StreamText } from "@coterie/service-kit/internal";
 import type { Section } from "../detail.ts";

@@ -1,4 +1,4 @@
-import { withoutContext } from "@coterie/host";
+import { withoutContext } from "@coterie/node-kit";
 /**
  * A signal that aborts as soon as one of the given signals aborts, until it is disposed of. `AbortSignal.any` would keep its
  * signal and the listeners as long as the caller's signal exists, possibly until the process ends.

@@ -1,4 +1,5 @@
-import { type NodeId, OptionError } from "@coterie/host";
+import { OptionError } from "@coterie/options";
+import type { NodeId } from "@coterie/ports";
 import { ConflictError } from "../errors.ts";
 import type { Files } from "../files.ts";
 import { removeLater } from "./remove-later.ts";

@@ -1,4 +1,5 @@
-import { OptionError, type Wait } from "@coterie/host";
+import { OptionError } from "@coterie/options";
+import type { Wait } from "@coterie/ports";
 import { SessionRequests } from "@coterie/service-kit/internal";
 import { limits } from "../core/limits.ts";
 import type { File } from "../core/machine.ts";

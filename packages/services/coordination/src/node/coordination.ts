@@ -1,22 +1,16 @@
+import type { FollowedMember } from "@coterie/log-engine";
 import {
   BusyError,
-  type Clock,
   Events,
+  errorText,
   type Host,
-  type NodeId,
+  isError,
   StoppedError,
   TimeoutError,
-  type Wait,
-} from "@coterie/host";
-import { callHandler, hookOf } from "@coterie/host/internal";
-import type { FollowedMember } from "@coterie/log-engine";
-import { errorText, isError } from "@coterie/node-kit";
-import {
-  ChangeWaiter,
-  type SessionDemand,
-  SessionKeeper,
-  waitForGroup,
-} from "@coterie/service-kit/internal";
+} from "@coterie/node-kit";
+import { callHandler, hookOf } from "@coterie/node-kit/internal";
+import type { Clock, NodeId, Wait } from "@coterie/ports";
+import { ChangeWaiter, type SessionDemand, SessionKeeper, waitForGroup } from "@coterie/service-kit/internal";
 import { coordinationFloor, type Listener } from "../core/machine.ts";
 import type { LocksPage, SessionsPage } from "../core/overview.ts";
 import type { Renewal } from "../core/sessions.ts";

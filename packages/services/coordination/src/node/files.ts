@@ -1,5 +1,6 @@
-import { type Clock, TimeoutError, type Wait } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
+import { TimeoutError } from "@coterie/node-kit";
+import type { Clock, Wait } from "@coterie/ports";
 import { rethrowAfter } from "@coterie/service-kit/internal";
 import type { Changes } from "../core/history.ts";
 import { limits } from "../core/limits.ts";

@@ -1,4 +1,5 @@
-import { BusyError, type Clock, Waiting, withoutContext } from "@coterie/host";
+import { BusyError, Waiting, withoutContext } from "@coterie/node-kit";
+import type { Clock } from "@coterie/ports";
 import { insist, SessionRequests } from "@coterie/service-kit/internal";
 import type { Grant } from "../core/locks.ts";
 import type { Result } from "../core/machine.ts";

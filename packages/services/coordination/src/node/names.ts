@@ -1,5 +1,5 @@
-import type { NodeId, Wait } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
+import type { NodeId, Wait } from "@coterie/ports";
 import { insist } from "@coterie/service-kit/internal";
 import type { Content } from "../core/state.ts";
 import type { Files } from "../files.ts";

@@ -1,6 +1,6 @@
-import type { Closable, Host } from "@coterie/host";
 import { presumeVersion } from "@coterie/log-engine";
-import { chooseOptions, closable, requireHost } from "@coterie/node-kit";
+import { type Closable, closable, type Host, requireHost } from "@coterie/node-kit";
+import { chooseOptions } from "@coterie/options";
 import { openGroup } from "@coterie/service-kit/internal";
 import { coordinationFloor, coordinationMachine } from "../core/machine.ts";
 import { type CoordinationOptions, coordinationTable, membersOf, timesOf } from "../options.ts";

@@ -1,5 +1,6 @@
-import { type Clock, OptionError, TimeoutError, type Wait } from "@coterie/host";
-import { sleepUntil } from "@coterie/node-kit";
+import { sleepUntil, TimeoutError } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
+import type { Clock, Wait } from "@coterie/ports";
 import { rethrowAfter } from "@coterie/service-kit/internal";
 import { limits } from "../core/limits.ts";
 import type { Command, Query, Revocation } from "../core/machine.ts";

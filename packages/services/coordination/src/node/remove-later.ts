@@ -1,4 +1,4 @@
-import { TimeoutError } from "@coterie/host";
+import { TimeoutError } from "@coterie/node-kit";
 import { insist } from "@coterie/service-kit/internal";
 import type { Files } from "../files.ts";
 

@@ -1,5 +1,6 @@
-import { OptionError, type Wait } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
+import { OptionError } from "@coterie/options";
+import type { Wait } from "@coterie/ports";
 import type { FileAcl } from "../core/machine.ts";
 import { everyone, listsFolder } from "../core/rights.ts";
 import type { Acl } from "../core/state.ts";

@@ -1,4 +1,4 @@
-import type { Wait } from "@coterie/host";
+import type { Wait } from "@coterie/ports";
 import type { Content } from "../core/state.ts";
 import { EphemeralError } from "../errors.ts";
 import type { Files } from "../files.ts";

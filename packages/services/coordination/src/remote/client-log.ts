@@ -1,7 +1,7 @@
-import { keepPolling, type Link, RemoteLog } from "@coterie/service-kit/internal/remote";
-import { StoppedError, TimeoutError, type Wait } from "@coterie/host";
 import type { LogStatus, ReadOptions } from "@coterie/log-engine";
-import { Deadline } from "@coterie/node-kit";
+import { Deadline, StoppedError, TimeoutError } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
+import { keepPolling, type Link, RemoteLog } from "@coterie/service-kit/internal/remote";
 import type { ClientUpdate } from "../core/client-updates.ts";
 import type { Answer, Command, Listener, Query, Question, Result } from "../core/machine.ts";
 import { urgencyOf } from "../core/overload.ts";

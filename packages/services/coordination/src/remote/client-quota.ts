@@ -1,4 +1,4 @@
-import { BusyError } from "@coterie/host";
+import { BusyError } from "@coterie/node-kit";
 import { limits } from "../core/limits.ts";
 import type { Order } from "../core/machine.ts";
 import type { State } from "../core/state.ts";

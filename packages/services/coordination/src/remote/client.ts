@@ -1,6 +1,7 @@
+import { closable, type Host } from "@coterie/node-kit";
+import { chooseOptions, OptionError } from "@coterie/options";
+import type { Wait } from "@coterie/ports";
 import { AccessDeniedError, type Link } from "@coterie/service-kit/internal/remote";
-import { type Host, OptionError, type Wait } from "@coterie/host";
-import { chooseOptions, closable } from "@coterie/node-kit";
 import { leaveBarrier } from "../node/barrier.ts";
 import { type Coordination, CoordinationNode, type Work } from "../node/coordination.ts";
 import { type LockOptions, type TimeOptions, type Times, timesOf, timeTable } from "../options.ts";

@@ -1,4 +1,4 @@
-import type { Cancel } from "@coterie/host";
+import type { Cancel } from "@coterie/ports";
 import type { Command, Result } from "../core/machine.ts";
 import type { FileChange } from "../core/transaction.ts";
 

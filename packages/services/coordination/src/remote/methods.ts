@@ -1,3 +1,4 @@
+import { OptionError } from "@coterie/options";
 import {
   type Call,
   type Caller,
@@ -11,7 +12,6 @@ import {
   type ServedLog,
   whole,
 } from "@coterie/service-kit/internal/gateway";
-import { OptionError } from "@coterie/host";
 import type { Answer, Command, Query, Result, Revocation } from "../core/machine.ts";
 import { type Coordination, CoordinationNode } from "../node/coordination.ts";
 import type { CoordinationLog } from "../options.ts";

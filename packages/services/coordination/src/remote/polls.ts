@@ -1,4 +1,5 @@
-import { type Clock, StoppedError } from "@coterie/host";
+import { StoppedError } from "@coterie/node-kit";
+import type { Clock } from "@coterie/ports";
 import { limits } from "../core/limits.ts";
 import type { Answer, Query } from "../core/machine.ts";
 import type { State } from "../core/state.ts";

@@ -1,7 +1,7 @@
 // What only the clients of a gateway do: sessions on demand, pushed news, failover, and scopes.
 
-import { RemoteLog } from "@coterie/service-kit/internal/remote";
 import { Access } from "@coterie/service-kit/internal/gateway";
+import { RemoteLog } from "@coterie/service-kit/internal/remote";
 import test from "ava";
 import * as fc from "fast-check";
 import { limits } from "../../src/core/limits.ts";

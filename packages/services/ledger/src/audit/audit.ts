@@ -1,7 +1,9 @@
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { checkNode, type Disk, refuseUnknown } from "@coterie/node-kit";
+import { checkNode } from "@coterie/node-kit";
+import { refuseUnknown } from "@coterie/options";
+import type { Disk } from "@coterie/ports";
 import { isSame, leafHash } from "../core/merkle/hashes.ts";
 import { readReceipt, receiptMark } from "../core/receipt.ts";
 import { type Checkpoint, readCheckpoint } from "../core/signatures/checkpoint.ts";

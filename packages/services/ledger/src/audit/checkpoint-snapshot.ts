@@ -1,4 +1,4 @@
-import type { Disk } from "@coterie/node-kit";
+import type { Disk } from "@coterie/ports";
 import { memoryDisk } from "@coterie/storage";
 import { partialPaths } from "../core/merkle/tiles.ts";
 import { PublicFiles, parentOf, publicFolder, readFile } from "../node/public-files.ts";

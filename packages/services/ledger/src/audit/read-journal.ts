@@ -1,4 +1,4 @@
-import type { Disk } from "@coterie/node-kit";
+import type { Disk } from "@coterie/ports";
 import { memoryDisk, openJournal } from "@coterie/storage";
 import { decodeRecord } from "../node/journal-writer.ts";
 import { hasSegment, journalFolder } from "../node/open-ledger.ts";

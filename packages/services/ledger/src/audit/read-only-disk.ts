@@ -1,6 +1,6 @@
 import { type FileHandle, open } from "node:fs/promises";
 import { join } from "node:path";
-import type { Disk, DiskFile } from "@coterie/node-kit";
+import type { Disk, DiskFile } from "@coterie/ports";
 import { DiskError, FileNotFoundError, fileDisk } from "@coterie/storage";
 
 /** Opens a folder for reading only, so that an audit needs no write permission and can run next to the ledger. */

@@ -1,4 +1,4 @@
-import { refuseUnknown } from "@coterie/node-kit";
+import { refuseUnknown } from "@coterie/options";
 import { LedgerOptionError, NoteFormatError, NotProvenError } from "../errors.ts";
 import { type Entry, entryBytes } from "./entries/entry.ts";
 import { hashBytes, leafHash } from "./merkle/hashes.ts";

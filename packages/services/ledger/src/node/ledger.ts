@@ -1,4 +1,5 @@
-import { type Clock, type Disk, type Wait, within } from "@coterie/node-kit";
+import { within } from "@coterie/node-kit";
+import type { Clock, Disk, Wait } from "@coterie/ports";
 import { type Entry, entryBytes } from "../core/entries/entry.ts";
 import type { Hash } from "../core/merkle/hashes.ts";
 import type { ConsistencyProof } from "../core/merkle/proofs.ts";

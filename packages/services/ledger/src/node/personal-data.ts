@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import type { Disk } from "@coterie/node-kit";
+import type { Disk } from "@coterie/ports";
 import { type Entry, entryBytes } from "../core/entries/entry.ts";
 import { isSaltedHash, saltBytes, saltedHash, withDigits } from "../core/entries/salted-hash.ts";
 import { LedgerDamagedError, LedgerOptionError, PersonalDataNotHereError } from "../errors.ts";

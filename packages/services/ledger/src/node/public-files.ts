@@ -1,4 +1,4 @@
-import type { Disk } from "@coterie/node-kit";
+import type { Disk } from "@coterie/ports";
 import { Tile, type TilePlace, tilePath, tileWidth } from "../core/merkle/tiles.ts";
 
 /** The public part of a ledger's folder. Any static web server can serve it (C2SP tlog-tiles). */

@@ -1,4 +1,4 @@
-import type { Cancel, Clock } from "@coterie/node-kit";
+import type { Cancel, Clock } from "@coterie/ports";
 import { completedFolders, partialPaths, tilePath, tileWidth } from "../core/merkle/tiles.ts";
 import { checkpointText, type SignedCheckpoint } from "../core/signatures/checkpoint.ts";
 import { signNote } from "../core/signatures/note.ts";

@@ -1,4 +1,4 @@
-import type { Disk } from "@coterie/node-kit";
+import type { Disk } from "@coterie/ports";
 
 /** A disk without syncs: the operating system decides when data reaches the hardware. */
 export function unsyncedDisk(disk: Disk): Disk {

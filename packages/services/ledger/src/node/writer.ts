@@ -1,4 +1,4 @@
-import type { Wait } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
 
 /** Adds entries to a ledger's Merkle log: through its own journal, or through a replicated log. */
 export interface Writer {

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 import { readFile } from "node:fs/promises";
 import { parseArgs } from "node:util";
-import { printable, refuseRepeatedFlags } from "@coterie/node-kit/internal";
+import { printable, refuseRepeatedFlags } from "@coterie/options/internal";
 import { auditLedger } from "../audit/audit.ts";
 import { drawReceipt } from "../core/draw-receipt.ts";
 import { verifyReceipt } from "../core/receipt.ts";

@@ -1,4 +1,5 @@
-import { type Closable, chooseOptions, closable, type Host, requireHost } from "@coterie/node-kit";
+import { type Closable, closable, type Host, requireHost } from "@coterie/node-kit";
+import { chooseOptions } from "@coterie/options";
 import { LedgerOptionError } from "../errors.ts";
 import { type Ledger, LedgerNode } from "../node/ledger.ts";
 import { readLogKeys } from "../node/signatures/log-keys.ts";

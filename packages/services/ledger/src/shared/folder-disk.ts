@@ -1,4 +1,4 @@
-import type { Disk } from "@coterie/node-kit";
+import type { Disk } from "@coterie/ports";
 
 /** Presents a folder of a disk as a separate disk. */
 export function folderDisk(disk: Disk, folder: string): Disk {

@@ -1,4 +1,4 @@
-import type { Disk } from "@coterie/node-kit";
+import type { Disk } from "@coterie/ports";
 import {
   type ByteCodec,
   json,

@@ -1,4 +1,5 @@
-import { TimeoutError, type Wait } from "@coterie/node-kit";
+import { TimeoutError } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
 import { bundleBytes, writeBundle } from "../core/entries/bundle.ts";
 import { LedgerOptionError, LedgerStoppedError } from "../errors.ts";
 import type { Writer } from "../node/writer.ts";

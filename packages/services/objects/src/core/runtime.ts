@@ -1,6 +1,6 @@
 // What workflows and the node know of each other, beyond the public types.
-import { StoppedError } from "@coterie/host";
-import { describeError, shareClass } from "@coterie/node-kit";
+import { describeError, StoppedError } from "@coterie/node-kit";
+import { shareClass } from "@coterie/options";
 import { type StandardSchema, type TraceContext, validateInput } from "@coterie/service-kit/internal";
 import type { AnyDefinition, ObjectContext } from "../definition.ts";
 import type { OuterKeys } from "./connections.ts";

@@ -1,4 +1,4 @@
-import { refuseUnknown } from "@coterie/node-kit";
+import { refuseUnknown } from "@coterie/options";
 import type { AnyDefinition, Definitions } from "../definition.ts";
 import { ObjectOptionError } from "../errors.ts";
 import { connectionMethods } from "./connections.ts";

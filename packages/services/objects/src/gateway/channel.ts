@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 import { setMaxListeners } from "node:events";
 import type { IncomingMessage } from "node:http";
-import type { Chosen } from "@coterie/node-kit";
 import { callAuthorize, type Later } from "@coterie/node-kit/web-server";
+import type { Chosen } from "@coterie/options";
 import { historyId } from "@coterie/store";
 import { GatewayError } from "../client/error.ts";
 import type { Call, ChannelEvent, Invocation, Open, Problem, ToClient } from "../client/wire.ts";

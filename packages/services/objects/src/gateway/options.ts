@@ -1,5 +1,5 @@
 import type { IncomingMessage } from "node:http";
-import type { OptionTable } from "@coterie/node-kit";
+import type { OptionTable } from "@coterie/options";
 
 /** A client's request to open an object, as passed to `authorize`. */
 export interface Visit {

@@ -1,5 +1,5 @@
 import type { IncomingMessage } from "node:http";
-import type { Host } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
 import { POLICY } from "@coterie/node-kit/web-server";
 import type { WebSocket } from "ws";
 import { PROTOCOL } from "../client/wire.ts";

@@ -1,4 +1,4 @@
-import { shareClass } from "@coterie/node-kit";
+import { shareClass } from "@coterie/options";
 
 export const REFUSED = "OBJECTS_REFUSED";
 

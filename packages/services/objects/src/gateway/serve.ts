@@ -1,7 +1,8 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
-import { chooseOptions, errorText, refuseUnknown } from "@coterie/node-kit";
+import { errorText } from "@coterie/node-kit";
 import { type Later, WebSocketAcceptor } from "@coterie/node-kit/web-server";
+import { chooseOptions, refuseUnknown } from "@coterie/options";
 import { CHECKED_PROTOCOL, PROTOCOL } from "../client/wire.ts";
 import type { Definitions, Objects } from "../definition.ts";
 import { ObjectOptionError } from "../errors.ts";

@@ -1,5 +1,5 @@
-import { type Host, OptionError, TimeoutError } from "@coterie/host";
-import { type Deadline, parseExactJson } from "@coterie/node-kit";
+import { type Deadline, type Host, TimeoutError } from "@coterie/node-kit";
+import { OptionError, parseExactJson } from "@coterie/options";
 import type { Store } from "@coterie/store";
 import { nodeWiring } from "../node/create-objects.ts";
 import { ObjectsNode } from "../node/objects-node.ts";

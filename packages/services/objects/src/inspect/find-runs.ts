@@ -1,5 +1,5 @@
 // Unlike `runs.search`, these scans need no definitions, look into inputs and errors, and stop after a bounded amount of work.
-import { OptionError } from "@coterie/host";
+import { OptionError } from "@coterie/options";
 import { timeMax } from "../core/limits.ts";
 import { ObjectVersionError } from "../errors.ts";
 import {

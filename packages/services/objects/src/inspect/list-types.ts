@@ -1,4 +1,4 @@
-import { OptionError } from "@coterie/host";
+import { OptionError } from "@coterie/options";
 import { dataPrefix, dueKey, parseDue, runsPrefix, typePrefix } from "../core/keys.ts";
 import { parkedAt } from "../core/storage/record.ts";
 import { isTypeName } from "../core/types.ts";

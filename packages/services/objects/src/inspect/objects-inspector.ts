@@ -1,5 +1,4 @@
-import type { Host } from "@coterie/host";
-import type { Deadline } from "@coterie/node-kit";
+import type { Deadline, Host } from "@coterie/node-kit";
 import type { Store } from "@coterie/store";
 import { nodeWiring } from "../node/create-objects.ts";
 import { ObjectsNode } from "../node/objects-node.ts";

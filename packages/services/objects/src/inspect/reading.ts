@@ -1,5 +1,5 @@
-import { type Clock, sleep } from "@coterie/host";
-import type { Deadline } from "@coterie/node-kit";
+import { type Deadline, sleep } from "@coterie/node-kit";
+import type { Clock } from "@coterie/ports";
 import type { Entry, Keys, Store } from "@coterie/store";
 import { nodesPrefix, ObjectKeys, reserveKey } from "../core/keys.ts";
 import { decodeMember, type Member, Placement } from "../core/placement.ts";

@@ -1,4 +1,4 @@
-import type { Cancel } from "@coterie/host";
+import type { Cancel } from "@coterie/ports";
 import { ChangeWaiter, type ClockJumps } from "@coterie/service-kit/internal";
 import { StoreLimitError } from "@coterie/store";
 import { type Due, dueKey, dueValue, type KeyRange, ObjectKeys } from "../core/keys.ts";

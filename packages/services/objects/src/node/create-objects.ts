@@ -1,5 +1,5 @@
-import type { Closable, Host, Wait } from "@coterie/host";
-import { closable } from "@coterie/node-kit";
+import { type Closable, closable, type Host } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
 import type { Store } from "@coterie/store";
 import type { Definitions, Objects } from "../definition.ts";
 import type { ObjectsOptions } from "../options.ts";

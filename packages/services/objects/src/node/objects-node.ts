@@ -1,5 +1,6 @@
-import { type Cancel, type Host, nextOpening, StoppedError, type Wait, withoutContext } from "@coterie/host";
-import { type Chosen, chooseOptions, endsWithin } from "@coterie/node-kit";
+import { endsWithin, type Host, nextOpening, StoppedError, withoutContext } from "@coterie/node-kit";
+import { type Chosen, chooseOptions } from "@coterie/options";
+import type { Cancel, Wait } from "@coterie/ports";
 import { ChangeWaiter, ClockJumps } from "@coterie/service-kit/internal";
 import type { Store } from "@coterie/store";
 import { reserveKeys } from "@coterie/store/internal/face";

@@ -1,5 +1,5 @@
-import type { Host } from "@coterie/host";
-import type { Chosen } from "@coterie/node-kit";
+import type { Host } from "@coterie/node-kit";
+import type { Chosen } from "@coterie/options";
 import type { Store } from "@coterie/store";
 import type { Counters } from "../core/counters.ts";
 import type { ObjectType } from "../core/types.ts";

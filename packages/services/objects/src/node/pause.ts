@@ -1,7 +1,7 @@
 // A restore can pause all work that objects and runs would start by themselves. Nothing else sets the key, and no process runs
 // objects at that time. So a process that has once found the key missing need not look again.
-import { sleep, type Wait, withoutContext } from "@coterie/host";
-import { asRunningWork } from "@coterie/node-kit";
+import { asRunningWork, sleep, withoutContext } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
 import type { Store } from "@coterie/store";
 import { shares } from "../core/storage/reserve-shares.ts";
 import { defaultPrefix } from "../options.ts";

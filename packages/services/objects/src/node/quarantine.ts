@@ -1,6 +1,6 @@
 // When code ends its process, all other work in that process is lost too. The cause is lost in every crash, so it is parked first
 // if all other work misses one crash. The quarantine arranges that. INTERNALS.md has the reasons.
-import type { Cancel } from "@coterie/host";
+import type { Cancel } from "@coterie/ports";
 import { ChangeWaiter } from "@coterie/service-kit/internal";
 import { type Suspect, suspectFrom } from "../core/runtime.ts";
 import type { Parts } from "./parts.ts";

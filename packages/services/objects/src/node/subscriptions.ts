@@ -1,4 +1,5 @@
-import { BusyError, type Cancel, StoppedError, TimeoutError, withoutContext } from "@coterie/host";
+import { BusyError, StoppedError, TimeoutError, withoutContext } from "@coterie/node-kit";
+import type { Cancel } from "@coterie/ports";
 import { ChangeWaiter } from "@coterie/service-kit/internal";
 import { type Entry, historyId, type Keys } from "@coterie/store";
 import { isClient } from "../core/addresses.ts";

@@ -1,4 +1,4 @@
-import type { Host, LogFields } from "@coterie/host";
+import type { Host, LogFields } from "@coterie/node-kit";
 
 const windowMs = 60_000;
 const warningsMax = 10;

@@ -1,5 +1,5 @@
 // What differs between the objects of a node and those of a client, apart from the store.
-import type { Cancel, Channel, Wait } from "@coterie/host";
+import type { Cancel, Channel, Wait } from "@coterie/ports";
 import type { Store } from "@coterie/store";
 import type { Message } from "../core/calls/messages.ts";
 import { type Due, type KeyRange, parseDue } from "../core/keys.ts";

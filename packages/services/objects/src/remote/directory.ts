@@ -1,4 +1,5 @@
-import { type Clock, sleep } from "@coterie/host";
+import { sleep } from "@coterie/node-kit";
+import type { Clock } from "@coterie/ports";
 import { ChangeWaiter } from "@coterie/service-kit/internal";
 import { decodeMember, type Member, Placement } from "../core/placement.ts";
 import type { Listed, Listing, Roster } from "../node/wiring.ts";

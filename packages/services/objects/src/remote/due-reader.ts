@@ -1,4 +1,5 @@
-import { type Clock, sleep } from "@coterie/host";
+import { sleep } from "@coterie/node-kit";
+import type { Clock } from "@coterie/ports";
 import { Batcher } from "@coterie/service-kit/internal";
 import type { Store } from "@coterie/store";
 import { type Due, type KeyRange, ObjectKeys } from "../core/keys.ts";

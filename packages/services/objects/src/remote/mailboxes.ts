@@ -1,6 +1,6 @@
-import type { Caller } from "@coterie/service-kit/internal/gateway";
-import type { Clock } from "@coterie/host";
+import type { Clock } from "@coterie/ports";
 import { ChangeWaiter } from "@coterie/service-kit/internal";
+import type { Caller } from "@coterie/service-kit/internal/gateway";
 import { clientAddress } from "../core/addresses.ts";
 import type { Message } from "../core/calls/messages.ts";
 import { type Clients, placeMs } from "../node/calls/relay.ts";

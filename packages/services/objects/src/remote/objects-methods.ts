@@ -1,3 +1,5 @@
+import { sleep } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
 import {
   type Call,
   type Caller,
@@ -10,7 +12,6 @@ import {
   text,
   whole,
 } from "@coterie/service-kit/internal/gateway";
-import { OptionError, sleep } from "@coterie/host";
 import type { Store } from "@coterie/store";
 import { clientAddress } from "../core/addresses.ts";
 import { isResponse, type Message } from "../core/calls/messages.ts";

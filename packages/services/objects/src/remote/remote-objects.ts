@@ -1,3 +1,5 @@
+import { closable, type Host, sleep, withoutContext } from "@coterie/node-kit";
+import type { Cancel, Wait } from "@coterie/ports";
 import {
   AccessDeniedError,
   type CallOptions,
@@ -5,8 +7,6 @@ import {
   type Link,
   UnsupportedError,
 } from "@coterie/service-kit/internal/remote";
-import { type Cancel, type Host, sleep, type Wait, withoutContext } from "@coterie/host";
-import { closable } from "@coterie/node-kit";
 import { LeaseLostError, type Store, StoreLimitError } from "@coterie/store";
 import { clientAddress } from "../core/addresses.ts";
 import type { Message } from "../core/calls/messages.ts";

@@ -1,5 +1,7 @@
 // Rebuilds what a client has sent from valid fields. The functions throw `OptionError`.
 
+import { OptionError } from "@coterie/options";
+import { validTraceContext } from "@coterie/service-kit/internal";
 import {
   type Check,
   type Fields,
@@ -11,8 +13,6 @@ import {
   text,
   whole,
 } from "@coterie/service-kit/internal/gateway";
-import { OptionError } from "@coterie/host";
-import { validTraceContext } from "@coterie/service-kit/internal";
 import { clientOf } from "../core/addresses.ts";
 import { isResponse, type Message } from "../core/calls/messages.ts";
 import { errorOf, isFailure } from "../core/calls/outcome.ts";

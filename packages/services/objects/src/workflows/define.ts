@@ -1,5 +1,4 @@
-import type { Storable } from "@coterie/host";
-import { type NoFaults, rebuildError } from "@coterie/node-kit";
+import { type NoFaults, rebuildError, type Storable } from "@coterie/node-kit";
 import { hooksKey, isInvalidInput, resumeMethod, type WorkflowHooks } from "../core/runtime.ts";
 import type { ObjectDefinition } from "../definition.ts";
 import { advance, isReplayed, park } from "./advance.ts";

@@ -1,5 +1,5 @@
-import { OptionError } from "@coterie/host";
 import { messagesOf } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
 import { runtimeOf } from "../core/runtime.ts";
 import { infoOf, stopMs } from "./limits.ts";
 import { outcomeAt } from "./replay/history.ts";

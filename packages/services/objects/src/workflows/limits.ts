@@ -1,5 +1,5 @@
-import { OptionError } from "@coterie/host";
-import { type Chosen, describeError, type OptionRule, type OptionTable } from "@coterie/node-kit";
+import { describeError } from "@coterie/node-kit";
+import { type Chosen, OptionError, type OptionRule, type OptionTable } from "@coterie/options";
 import { isStandardSchema } from "@coterie/service-kit/internal";
 import { errorLengthMax } from "../core/limits.ts";
 import { decode, encodePart } from "../core/values/json.ts";

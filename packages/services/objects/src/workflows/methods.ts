@@ -1,7 +1,6 @@
 // The methods of a run that also work without the workflow's code.
 
-import { OptionError } from "@coterie/host";
-import { chooseOptions } from "@coterie/node-kit";
+import { chooseOptions, OptionError } from "@coterie/options";
 import { drawKey, type StandardSchema, traceIdIn, validateInput } from "@coterie/service-kit/internal";
 import { hooksKey, limiterName, runtimeOf, startAccepted, type WorkflowHooks } from "../core/runtime.ts";
 import { type ObjectType, typeOf } from "../core/types.ts";

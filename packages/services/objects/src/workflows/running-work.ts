@@ -1,5 +1,4 @@
-import { withoutContext } from "@coterie/host";
-import { errorText } from "@coterie/node-kit";
+import { errorText, withoutContext } from "@coterie/node-kit";
 import { InterruptedError, type Runtime, runtimeOf } from "../core/runtime.ts";
 import type { Objects } from "../definition.ts";
 import type { Ending, RunObject } from "./state.ts";

@@ -1,4 +1,4 @@
-import { type Chosen, chooseOptions } from "@coterie/node-kit";
+import { type Chosen, chooseOptions } from "@coterie/options";
 import { stepTable } from "./limits.ts";
 import type { StepOptions } from "./types.ts";
 

@@ -1,5 +1,4 @@
-import type { Storable } from "@coterie/host";
-import type { ErrorInfo as CauseInfo, NoFaults } from "@coterie/node-kit";
+import type { ErrorInfo as CauseInfo, NoFaults, Storable } from "@coterie/node-kit";
 import type { StandardSchema } from "@coterie/service-kit/internal";
 import type { Objects } from "../definition.ts";
 

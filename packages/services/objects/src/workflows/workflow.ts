@@ -1,5 +1,4 @@
-import { OptionError } from "@coterie/host";
-import { type Chosen, chooseOptions } from "@coterie/node-kit";
+import { type Chosen, chooseOptions, OptionError } from "@coterie/options";
 import { type WorkflowChoices, workflowTable } from "./limits.ts";
 import type { WorkflowFunction, WorkflowSettings } from "./types.ts";
 

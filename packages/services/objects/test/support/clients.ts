@@ -1,8 +1,8 @@
 // Three nodes and their clients, in virtual time.
 import { deepEqual } from "node:assert/strict";
-import { Access } from "@coterie/service-kit/internal/gateway";
 import { withHost } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
+import { Access } from "@coterie/service-kit/internal/gateway";
 import { World } from "@coterie/simulation";
 import { createStore } from "@coterie/store";
 import { clientPlace, serveClients } from "../../simulation/places.ts";

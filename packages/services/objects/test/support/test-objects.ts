@@ -1,7 +1,7 @@
 // The contract tests get their objects here. After `throughClient()`, the objects run in a client.
 
-import { carrierPair, Link } from "@coterie/service-kit/internal/remote";
 import { Access } from "@coterie/service-kit/internal/gateway";
+import { carrierPair, Link } from "@coterie/service-kit/internal/remote";
 import { remoteStore } from "@coterie/store/internal/remote";
 import { openGateway } from "../../simulation/places.ts";
 import { clientWiring } from "../../src/remote/remote-objects.ts";

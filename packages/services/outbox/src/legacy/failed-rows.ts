@@ -1,5 +1,5 @@
 // The table of 1.x. It has no index of blocked keys, and a failed row has 0 in `held_until`, and so does not block its key.
-import { emitWarning } from "@coterie/node-kit";
+import { emitWarning } from "@coterie/options";
 import type { Database } from "../database.ts";
 
 /** Marks the failed rows in a range of ids. Writes only if there are any. Returns false if the database is busy. */

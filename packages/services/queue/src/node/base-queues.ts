@@ -1,6 +1,7 @@
-import { OptionError, type Wait } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
-import { endsWithin, warnOfSetting } from "@coterie/node-kit";
+import { endsWithin } from "@coterie/node-kit";
+import { OptionError, warnOfSetting } from "@coterie/options";
+import type { Wait } from "@coterie/ports";
 import type { Found } from "../core/commands.ts";
 import {
   checkClose,

@@ -1,6 +1,6 @@
-import { isUnavailable } from "@coterie/service-kit/internal/disk";
-import { type Host, StoppedError } from "@coterie/host";
+import { type Host, StoppedError } from "@coterie/node-kit";
 import { ChangeWaiter } from "@coterie/service-kit/internal";
+import { isUnavailable } from "@coterie/service-kit/internal/disk";
 import { pagesOf } from "../core/collections.ts";
 import type { Command } from "../core/commands.ts";
 import type { QueuesMachine } from "../core/machine.ts";

@@ -1,4 +1,4 @@
-import type { Clock, Wait } from "@coterie/host";
+import type { Clock, Wait } from "@coterie/ports";
 import { VersionFloor } from "@coterie/service-kit/internal";
 import type { Command } from "../core/commands.ts";
 import type { QueuesMachine } from "../core/machine.ts";

@@ -1,6 +1,7 @@
-import { type Clock, OptionError } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
-import { chooseOptions, type ErrorInfo } from "@coterie/node-kit";
+import type { ErrorInfo } from "@coterie/node-kit";
+import { chooseOptions, OptionError } from "@coterie/options";
+import type { Clock } from "@coterie/ports";
 import { values } from "@coterie/state-machine";
 import { bytesOf } from "../core/body.ts";
 import type { BasicCounts, Query } from "../core/commands.ts";

@@ -1,4 +1,4 @@
-import type { Wait } from "@coterie/host";
+import type { Wait } from "@coterie/ports";
 import type { Command } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
 import type { QueuesMachine } from "../core/machine.ts";

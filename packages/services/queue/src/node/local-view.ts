@@ -1,6 +1,6 @@
-import { ifAvailable, isUnavailable } from "@coterie/service-kit/internal/disk";
-import type { Clock, Wait } from "@coterie/host";
+import type { Clock, Wait } from "@coterie/ports";
 import { rethrowAfter } from "@coterie/service-kit/internal";
+import { ifAvailable, isUnavailable } from "@coterie/service-kit/internal/disk";
 import { usesReserve } from "../core/capacity/reserve.ts";
 import type { QueuesMachine } from "../core/machine.ts";
 import type { PutBatch } from "../core/puts/put-batch.ts";

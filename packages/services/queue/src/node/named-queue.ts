@@ -1,6 +1,8 @@
-import { type Cancel, OptionError, TimeoutError, type Wait, type Waiting } from "@coterie/host";
-import { hookOf, isOwnHandler } from "@coterie/host/internal";
 import type { ReadOptions } from "@coterie/log-engine";
+import { TimeoutError, type Waiting } from "@coterie/node-kit";
+import { hookOf, isOwnHandler } from "@coterie/node-kit/internal";
+import { OptionError } from "@coterie/options";
+import type { Cancel, Wait } from "@coterie/ports";
 import { rethrowAfter } from "@coterie/service-kit/internal";
 import { values } from "@coterie/state-machine";
 import type { Command, CommandOf, Peeked } from "../core/commands.ts";

@@ -1,9 +1,10 @@
 import { join } from "node:path";
-import { ifAvailable } from "@coterie/service-kit/internal/disk";
-import { type Cancel, Events, type Host, OptionError, StoppedError, type Wait, Waiting } from "@coterie/host";
 import { type FollowedMember, presumeVersion } from "@coterie/log-engine";
-import { type Chosen, chooseOptions, requireHost } from "@coterie/node-kit";
+import { Events, type Host, requireHost, StoppedError, Waiting } from "@coterie/node-kit";
+import { type Chosen, chooseOptions, OptionError } from "@coterie/options";
+import type { Cancel, Wait } from "@coterie/ports";
 import { LogClock, type LogTime, openGroup, type VersionFloor } from "@coterie/service-kit/internal";
+import { ifAvailable } from "@coterie/service-kit/internal/disk";
 import type { Command } from "../core/commands.ts";
 import { Machine, type QueuesMachine } from "../core/machine.ts";
 import type { Message } from "../core/message.ts";

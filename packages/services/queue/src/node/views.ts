@@ -1,6 +1,6 @@
 // What the code that callers use must know about the group. A node looks into its own copy of the state. A client knows only
 // what its gateway has told it, and leaves the other checks to the gateway.
-import type { Cancel, Wait } from "@coterie/host";
+import type { Cancel, Wait } from "@coterie/ports";
 import type { PutBatch } from "../core/puts/put-batch.ts";
 import type { QueueSettings } from "../core/settings/settings.ts";
 import type { QueueOptions } from "../options.ts";

@@ -1,5 +1,6 @@
+import { Events, type Host } from "@coterie/node-kit";
+import type { Cancel } from "@coterie/ports";
 import { ifAvailable } from "@coterie/service-kit/internal/disk";
-import { type Cancel, Events, type Host } from "@coterie/host";
 import type { Command } from "../core/commands.ts";
 import type { QueuesMachine } from "../core/machine.ts";
 import type { Message } from "../core/message.ts";

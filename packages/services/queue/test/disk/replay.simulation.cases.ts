@@ -1,6 +1,7 @@
 // After a full disk, a node reopens its state at the last commit, and applies the later commands again.
-import { Access } from "@coterie/service-kit/internal/gateway";
+
 import { calmRaft } from "@coterie/raft/test/calm-raft";
+import { Access } from "@coterie/service-kit/internal/gateway";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { serve } from "../../simulation/clients.ts";

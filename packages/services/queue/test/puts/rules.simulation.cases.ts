@@ -1,8 +1,8 @@
 // Each rule for a put holds alone, and at each position of a batch. Add a row for each new rule.
 import { deepEqual } from "node:assert/strict";
-import { Access } from "@coterie/service-kit/internal/gateway";
 import { asRunningWork } from "@coterie/node-kit";
 import { createRaft } from "@coterie/raft";
+import { Access } from "@coterie/service-kit/internal/gateway";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { connect, serve } from "../../simulation/clients.ts";

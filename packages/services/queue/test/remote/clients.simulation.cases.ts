@@ -1,7 +1,7 @@
-import { AccessDeniedError, RemoteLog } from "@coterie/service-kit/internal/remote";
-import { Access } from "@coterie/service-kit/internal/gateway";
-import { simulatedLink } from "@coterie/service-kit/internal/testing";
 import { calmRaft } from "@coterie/raft/test/calm-raft";
+import { Access } from "@coterie/service-kit/internal/gateway";
+import { AccessDeniedError, RemoteLog } from "@coterie/service-kit/internal/remote";
+import { simulatedLink } from "@coterie/service-kit/internal/testing";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { serve } from "../../simulation/clients.ts";

@@ -1,5 +1,5 @@
-import { Access } from "@coterie/service-kit/internal/gateway";
 import { OptionError } from "@coterie/host";
+import { Access } from "@coterie/service-kit/internal/gateway";
 import { encodePooled } from "@coterie/state-machine";
 import { depth, isShort } from "@coterie/test-support";
 import test from "ava";

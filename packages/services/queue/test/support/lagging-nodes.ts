@@ -1,5 +1,5 @@
 import { seededRandom } from "@coterie/host";
-import { chooseOptions } from "@coterie/node-kit";
+import { chooseOptions } from "@coterie/options";
 import { LaggingLog } from "@coterie/service-kit/test/lagging-log";
 import { ManualClock } from "@coterie/test-support";
 import { connect, serve } from "../../simulation/clients.ts";

@@ -1,4 +1,4 @@
-import type { Clock } from "@coterie/host";
+import type { Clock } from "@coterie/ports";
 
 /** A smaller difference between the progress of the wall clock and of the monotonic clock is not a jump. */
 const toleranceMs = 2_000;

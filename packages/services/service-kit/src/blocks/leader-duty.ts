@@ -1,5 +1,6 @@
-import type { Cancel, Host } from "@coterie/host";
 import type { LogStatus } from "@coterie/log-engine";
+import type { Host } from "@coterie/node-kit";
+import type { Cancel } from "@coterie/ports";
 
 /** Work that the applied state requires. */
 export interface Task {

@@ -1,5 +1,6 @@
-import type { Host, Wait } from "@coterie/host";
 import type { LogStatus } from "@coterie/log-engine";
+import type { Host } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
 import { LeaderDuty } from "./leader-duty.ts";
 
 /** Times in the applied state, in milliseconds of log time. */

@@ -1,4 +1,4 @@
-import type { Disk } from "@coterie/storage";
+import type { Disk } from "@coterie/ports";
 
 /** An empty file that exists while an operation of several steps is incomplete. */
 export class Marker {

@@ -1,4 +1,3 @@
-import { type Host, type NodeId, OptionError } from "@coterie/host";
 import {
   type ClientHandler,
   type FollowedLog,
@@ -8,6 +7,9 @@ import {
   openFollowed,
   type ReplicatedLog,
 } from "@coterie/log-engine";
+import type { Host } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
+import type { NodeId } from "@coterie/ports";
 import type { StateMachine } from "@coterie/state-machine";
 
 /** Options of a member's log, including the initial voters. */

@@ -1,6 +1,6 @@
-import { type Clock, type Wait, Waiting } from "@coterie/host";
 import { type LogStatus, TimeoutError } from "@coterie/log-engine";
-import { Deadline } from "@coterie/node-kit";
+import { Deadline, Waiting } from "@coterie/node-kit";
+import type { Clock, Wait } from "@coterie/ports";
 import { ChangeWaiter } from "./calls/change-waiter.ts";
 
 export interface VersionFloorOptions<Command> {

@@ -1,6 +1,5 @@
-import type { Host } from "@coterie/host";
 import type { LogStatus } from "@coterie/log-engine";
-import { endsWithin } from "@coterie/node-kit";
+import { endsWithin, type Host } from "@coterie/node-kit";
 
 interface Log {
   status(): Pick<LogStatus, "leader" | "appliedIndex">;

@@ -1,4 +1,4 @@
-import type { Clock } from "@coterie/host";
+import type { Clock } from "@coterie/ports";
 import { Window } from "@coterie/transport/internal";
 
 const limits = { bytes: 16 * 1024 * 1024, frames: Number.POSITIVE_INFINITY };

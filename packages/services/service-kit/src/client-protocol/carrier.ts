@@ -1,4 +1,4 @@
-import type { Clock } from "@coterie/host";
+import type { Clock } from "@coterie/ports";
 
 export interface CarrierListener {
   /** The listener may keep the frame. */

@@ -1,5 +1,6 @@
 import * as log from "@coterie/log-engine";
 import * as kit from "@coterie/node-kit";
+import { shareClass } from "@coterie/options";
 import { AnswerForgottenError, SessionExpiredError } from "@coterie/state-machine";
 
 /**
@@ -11,7 +12,7 @@ export class AccessDeniedError extends Error {
   readonly code = "COTERIE_ACCESS_DENIED";
   override readonly name = "AccessDeniedError";
   readonly mayCommit: boolean = false;
-  static readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
     AccessDeniedError,
     "client-protocol.AccessDeniedError",
   );
@@ -26,7 +27,7 @@ export class ClusterChangedError extends Error {
   readonly code = "COTERIE_CLUSTER_CHANGED";
   override readonly name = "ClusterChangedError";
   readonly mayCommit: boolean = false;
-  static readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
     ClusterChangedError,
     "client-protocol.ClusterChangedError",
   );
@@ -41,7 +42,7 @@ export class ClusterChangedError extends Error {
 export class UnsupportedError extends kit.OptionError {
   override readonly code: string = "COTERIE_UNSUPPORTED";
   override readonly name: string = "UnsupportedError";
-  static override readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
     UnsupportedError,
     "client-protocol.UnsupportedError",
   );

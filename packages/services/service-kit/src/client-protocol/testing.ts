@@ -1,6 +1,7 @@
 // Clients and gateways on simulated hosts. A connection consists of numbered messages on a channel, so it suffers the world's
 // crashes, pauses and partitions. A lost message cuts it.
-import { bytesCodec, type Cancel, type Channel, type Host, type NodeId, processIdOf } from "@coterie/host";
+import { bytesCodec, type Host, processIdOf } from "@coterie/node-kit";
+import type { Cancel, Channel, NodeId } from "@coterie/ports";
 import type { Carrier, CarrierListener } from "./carrier.ts";
 import { Link } from "./client/link.ts";
 import { decode, encode } from "./frames.ts";

@@ -1,5 +1,5 @@
 // The refusals between ends that have different versions of the protocol.
-import { OptionError } from "@coterie/host";
+import { OptionError } from "@coterie/options";
 import { UnsupportedError } from "./errors.ts";
 
 const seeUpgrades = `See "From 1.x" in the manual's page on upgrades.`;

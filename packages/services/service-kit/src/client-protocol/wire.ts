@@ -1,5 +1,5 @@
-import type { Cancel, Clock } from "@coterie/host";
 import { FairQueue, type QueuedCall } from "@coterie/log-engine/internal";
+import type { Cancel, Clock } from "@coterie/ports";
 import { ByteWindow } from "./byte-window.ts";
 import type { Carrier } from "./carrier.ts";
 import { FrameWriter, headerBytes, type Kind, kinds, type Message } from "./frames.ts";

@@ -1,4 +1,4 @@
-import type { StateDisk, StateReader, StateWriter } from "@coterie/host";
+import type { StateDisk, StateReader, StateWriter } from "@coterie/ports";
 import { readerErrorOf } from "./sqlite-errors.ts";
 import { SqliteFile } from "./sqlite-file.ts";
 

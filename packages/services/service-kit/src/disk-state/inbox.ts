@@ -1,5 +1,5 @@
 import { dirname } from "node:path";
-import type { StateDisk } from "@coterie/host";
+import type { StateDisk } from "@coterie/ports";
 import type { FileTransfer } from "@coterie/state-machine";
 import { openCopy } from "./file-copies.ts";
 

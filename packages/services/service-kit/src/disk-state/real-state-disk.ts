@@ -2,7 +2,7 @@ import { close, closeSync, constants, openSync, readSync, renameSync, statSync }
 import { dirname, join, resolve } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
-import type { StateDatabase, StateDisk, StateReader, StateWriter } from "@coterie/host";
+import type { StateDatabase, StateDisk, StateReader, StateWriter } from "@coterie/ports";
 import { fileDisk } from "@coterie/storage";
 import { FileSystem, fileMode, folderMode, isFolder, withDescriptor } from "@coterie/storage/internal";
 import { checkpointInThread } from "./checkpoints.ts";

@@ -1,6 +1,6 @@
 import { dirname } from "node:path";
-import type { Cancel, Clock, Host, StateDisk } from "@coterie/host";
-import { errorText } from "@coterie/node-kit";
+import { errorText, type Host } from "@coterie/node-kit";
+import type { Cancel, Clock, StateDisk } from "@coterie/ports";
 import { DiskError, DiskFullError } from "@coterie/storage/errors";
 import { FileRebuild } from "./file-rebuild.ts";
 import type { LazyCommits, OpenState } from "./lazy-commits.ts";

@@ -1,4 +1,5 @@
-import { BusyError, type StateDisk, type StateWriter } from "@coterie/host";
+import { BusyError } from "@coterie/node-kit";
+import type { StateDisk, StateWriter } from "@coterie/ports";
 import { crc32 } from "@coterie/storage";
 import { DiskFullError } from "@coterie/storage/errors";
 import { readerErrorOf } from "./sqlite-errors.ts";

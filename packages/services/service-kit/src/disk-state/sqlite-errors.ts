@@ -1,6 +1,7 @@
 // Tells what an error of node:sqlite says about a file. The codes are listed at https://sqlite.org/rescode.html.
 import { dirname } from "node:path";
-import { BusyError, type StateDisk, type StateReader } from "@coterie/host";
+import { BusyError } from "@coterie/node-kit";
+import type { StateDisk, StateReader } from "@coterie/ports";
 import { DiskError, DiskFullError } from "@coterie/storage/errors";
 
 export interface SqliteError extends Error {

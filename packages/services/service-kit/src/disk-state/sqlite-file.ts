@@ -1,5 +1,6 @@
 import { dirname } from "node:path";
-import { type StateDatabase, type StateDisk, type StateStatement, StoppedError } from "@coterie/host";
+import { StoppedError } from "@coterie/node-kit";
+import type { StateDatabase, StateDisk, StateStatement } from "@coterie/ports";
 import { DiskFullError } from "@coterie/storage/errors";
 import { realStateDisk } from "./real-state-disk.ts";
 import {

@@ -1,6 +1,6 @@
 import { dirname } from "node:path";
-import type { StateDisk } from "@coterie/host";
 import type { LogStatus } from "@coterie/log-engine";
+import type { StateDisk } from "@coterie/ports";
 import {
   type FileTransfer,
   type FullDiskSteps,

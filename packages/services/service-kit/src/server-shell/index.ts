@@ -1,5 +1,6 @@
 // What every running node needs, whatever it serves.
 
+export { type GroupMeasurement, type MeasuredLog, measureGroup } from "@coterie/log-engine/internal";
 export {
   doubling,
   Histogram,
@@ -7,8 +8,7 @@ export {
   labelsOf,
   MetricsText,
   type Series,
-} from "@coterie/host/internal";
-export { type GroupMeasurement, type MeasuredLog, measureGroup } from "@coterie/log-engine/internal";
+} from "@coterie/node-kit/internal";
 export {
   collectReports,
   confirmLeader,

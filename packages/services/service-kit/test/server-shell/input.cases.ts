@@ -1,7 +1,7 @@
 // Input arrives exactly or is refused.
 
 import { seededRandom, TimeoutError } from "@coterie/host";
-import { divertWarnings, parseExactJson } from "@coterie/node-kit";
+import { divertWarnings, parseExactJson } from "@coterie/options";
 import test from "ava";
 import { parseChanges, problemOf } from "../../src/server-shell/http-api/index.ts";
 

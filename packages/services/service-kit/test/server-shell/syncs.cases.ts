@@ -1,11 +1,11 @@
 import { mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { Marker } from "../../src/blocks/index.ts";
 import { fileDisk } from "@coterie/storage";
 import { CrashDisk } from "@coterie/storage/test/crash-disk";
 import { temporaryFolder } from "@coterie/test-support";
 import { realSyncs, syncsFolders } from "@coterie/test-support/real-syncs";
 import test from "ava";
+import { Marker } from "../../src/blocks/index.ts";
 import { RunningNode } from "../../src/server-shell/node/node.ts";
 import { recoverNode } from "../../src/server-shell/node/recovery.ts";
 

@@ -1,5 +1,5 @@
-import type { Cancel, Wait } from "@coterie/host";
 import type { LogStatus, ReadOptions } from "@coterie/log-engine";
+import type { Cancel, Wait } from "@coterie/ports";
 import type { Batch, WriteResult } from "../core/batch.ts";
 import type { Command, Done, Operation, Query, Refusal, Result } from "../core/commands.ts";
 import type { Bytes, KeyRange } from "../core/key-range.ts";

@@ -1,5 +1,5 @@
-import type { Clock, Wait } from "@coterie/host";
 import { type FollowedLog, presumeVersion } from "@coterie/log-engine";
+import type { Clock, Wait } from "@coterie/ports";
 import { VersionFloor } from "@coterie/service-kit/internal";
 import type { Command, Query, Result } from "../core/commands.ts";
 import type { StoreMachine } from "../core/machine.ts";

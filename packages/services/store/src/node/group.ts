@@ -1,5 +1,3 @@
-import { ifAvailable, isUnavailable } from "@coterie/service-kit/internal/disk";
-import type { Host, Wait } from "@coterie/host";
 import {
   type FollowedLog,
   type FollowedMember,
@@ -8,7 +6,10 @@ import {
   type ReadOptions,
   StoppedError,
 } from "@coterie/log-engine";
+import type { Host } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
 import { LogClock, rethrowAfter } from "@coterie/service-kit/internal";
+import { ifAvailable, isUnavailable } from "@coterie/service-kit/internal/disk";
 import type { LogPosition } from "@coterie/state-machine";
 import type { Command, Query, Result } from "../core/commands.ts";
 import { contains, type KeyRange } from "../core/key-range.ts";

@@ -1,5 +1,5 @@
 // For the code that keeps a store within its share of a disk or a heap.
-import type { Wait } from "@coterie/host";
+import type { Wait } from "@coterie/ports";
 import type { Command, Result } from "../core/commands.ts";
 import type { HistoryAges } from "../core/keyspace/history-ages.ts";
 import type { ExplainFull } from "../errors.ts";

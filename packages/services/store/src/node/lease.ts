@@ -1,4 +1,5 @@
-import { type Cancel, type Clock, type Wait, withoutContext } from "@coterie/host";
+import { withoutContext } from "@coterie/node-kit";
+import type { Cancel, Clock, Wait } from "@coterie/ports";
 import { LeaseDeadline } from "@coterie/service-kit/internal";
 import type { Command } from "../core/commands.ts";
 import { LeaseLostError } from "../errors.ts";

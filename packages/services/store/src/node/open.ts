@@ -1,7 +1,8 @@
 import { join } from "node:path";
-import { type Closable, type Host, type NodeId, sleep } from "@coterie/host";
-import { closable, refuseAsync, requireHost } from "@coterie/node-kit";
+import { type Closable, closable, type Host, requireHost, sleep } from "@coterie/node-kit";
 import { createRpc } from "@coterie/node-kit/rpc";
+import { refuseAsync } from "@coterie/options";
+import type { NodeId } from "@coterie/ports";
 import * as kit from "@coterie/service-kit/internal";
 import type { Command, Query, Result } from "../core/commands.ts";
 import { groupsMax } from "../core/keyspace/keyspace.ts";

@@ -1,4 +1,4 @@
-import type { Clock } from "@coterie/host";
+import type { Clock } from "@coterie/ports";
 
 /** Thinning keeps fewer samples than this, even if they span years. */
 const samplesMax = 256;

@@ -1,5 +1,5 @@
-import type { Call, ServedLog } from "@coterie/service-kit/internal/gateway";
 import type { ReadOptions } from "@coterie/log-engine";
+import type { Call, ServedLog } from "@coterie/service-kit/internal/gateway";
 import type { Command, Query, Result, Transaction } from "../core/commands.ts";
 import type { Bytes } from "../core/key-range.ts";
 import type { Position } from "../node/base.ts";

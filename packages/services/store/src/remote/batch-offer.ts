@@ -1,6 +1,5 @@
+import { endsWithin, withoutContext } from "@coterie/node-kit";
 import type { RemoteLog } from "@coterie/service-kit/internal/remote";
-import { withoutContext } from "@coterie/host";
-import { endsWithin } from "@coterie/node-kit";
 import type { BatchOffer } from "../node/base.ts";
 import type { BatchCounts } from "./messages.ts";
 

@@ -1,6 +1,5 @@
+import { errorText, StoppedError } from "@coterie/node-kit";
 import { type Call, logReply } from "@coterie/service-kit/internal/gateway";
-import { StoppedError } from "@coterie/host";
-import { errorText } from "@coterie/node-kit";
 import { detached, sizeOf, type Version } from "../core/keyspace/versions.ts";
 import { CompactedError } from "../errors.ts";
 import { batchBytes } from "../node/request-costs.ts";

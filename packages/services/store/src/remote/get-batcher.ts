@@ -1,6 +1,6 @@
-import type { Clock } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
 import { Deadline } from "@coterie/node-kit";
+import type { Clock } from "@coterie/ports";
 import { Batcher } from "@coterie/service-kit/internal";
 import type { Bytes } from "../core/key-range.ts";
 import type { KeyValue } from "../core/keyspace/versions.ts";

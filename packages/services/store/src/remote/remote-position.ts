@@ -1,5 +1,5 @@
+import type { Cancel, Clock } from "@coterie/ports";
 import type { CallOptions } from "@coterie/service-kit/internal/remote";
-import type { Cancel, Clock } from "@coterie/host";
 import type { KeyRange } from "../core/key-range.ts";
 import type { Version } from "../core/keyspace/versions.ts";
 import { CompactedError } from "../errors.ts";

@@ -1,7 +1,7 @@
-import { type Link, RemoteLog, receivedError, type SentError } from "@coterie/service-kit/internal/remote";
-import { type Cancel, type Host, StoppedError, type Wait } from "@coterie/host";
 import { type LogStatus, OutcomeUnknownError, type ReadOptions } from "@coterie/log-engine";
-import { closable } from "@coterie/node-kit";
+import { closable, type Host, StoppedError } from "@coterie/node-kit";
+import type { Cancel, Wait } from "@coterie/ports";
+import { type Link, RemoteLog, receivedError, type SentError } from "@coterie/service-kit/internal/remote";
 import { encodePooled } from "@coterie/state-machine";
 import { type BatchResult, isFailure } from "../core/batch.ts";
 import {

@@ -1,6 +1,7 @@
 // A gateway's end of a client's batches.
-import { AccessDeniedError, sentError } from "@coterie/service-kit/internal/remote";
+
 import type { Call } from "@coterie/service-kit/internal/gateway";
+import { AccessDeniedError, sentError } from "@coterie/service-kit/internal/remote";
 import {
   type Batch,
   type BatchResult,

@@ -1,8 +1,8 @@
-import { remoteLimits } from "@coterie/service-kit/internal/remote";
-import type { Call, Caller } from "@coterie/service-kit/internal/gateway";
-import type { Clock } from "@coterie/host";
 import { type ReadOptions, TimeoutError } from "@coterie/log-engine";
+import type { Clock } from "@coterie/ports";
 import { Admission } from "@coterie/service-kit/internal";
+import type { Call, Caller } from "@coterie/service-kit/internal/gateway";
+import { remoteLimits } from "@coterie/service-kit/internal/remote";
 import { SessionExpiredError } from "@coterie/state-machine";
 import type { Batch } from "../core/batch.ts";
 import { type Command, isListing, type Result, type Transaction } from "../core/commands.ts";

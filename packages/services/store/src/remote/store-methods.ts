@@ -1,4 +1,4 @@
-import { AccessDeniedError } from "@coterie/service-kit/internal/remote";
+import type { Clock } from "@coterie/ports";
 import {
   type Call,
   type Caller,
@@ -8,7 +8,7 @@ import {
   type Methods,
   whole,
 } from "@coterie/service-kit/internal/gateway";
-import type { Clock } from "@coterie/host";
+import { AccessDeniedError } from "@coterie/service-kit/internal/remote";
 import { type BatchResult, batchLimits, fitsBatches } from "../core/batch.ts";
 import { batchVersion, type Command, type Done } from "../core/commands.ts";
 import { allKeys, oneKey } from "../core/key-range.ts";

@@ -1,4 +1,4 @@
-import type { Wait } from "@coterie/host";
+import type { Wait } from "@coterie/ports";
 import type { StandardSchema } from "@coterie/service-kit/internal";
 import type { GetOptions, RangeOptions, WatchOptions } from "../store.ts";
 import type { PutOptions } from "../transaction.ts";

@@ -1,4 +1,4 @@
-import { BusyError } from "@coterie/host";
+import { BusyError } from "@coterie/node-kit";
 
 const waitingMax = 10_000;
 

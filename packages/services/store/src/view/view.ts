@@ -1,5 +1,6 @@
-import { BusyError, type Wait } from "@coterie/host";
-import { refuseUnknown } from "@coterie/node-kit";
+import { BusyError } from "@coterie/node-kit";
+import { refuseUnknown } from "@coterie/options";
+import type { Wait } from "@coterie/ports";
 import { isStandardSchema } from "@coterie/service-kit/internal";
 import type { Keys } from "../bytes.ts";
 import type { Entry } from "../entry.ts";

@@ -1,9 +1,9 @@
 // A state on disk commits many batches together, and keeps its write-ahead log short.
 import { cpSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { SqliteFile } from "@coterie/service-kit/internal/disk";
 import { createHost } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
+import { SqliteFile } from "@coterie/service-kit/internal/disk";
 import { ManualClock } from "@coterie/test-support";
 import test from "ava";
 import { keysWithPrefix } from "../../src/core/key-range.ts";

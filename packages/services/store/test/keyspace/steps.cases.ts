@@ -2,9 +2,9 @@
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
-import { SqliteFile } from "@coterie/service-kit/internal/disk";
 import { createHost } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
+import { SqliteFile } from "@coterie/service-kit/internal/disk";
 import test from "ava";
 import * as fc from "fast-check";
 import { allKeys, keysWithPrefix, oneKey } from "../../src/core/key-range.ts";

@@ -1,9 +1,9 @@
 // Results that are too large for one answer of a gateway.
 import { join } from "node:path";
-import { carrierPair, Link } from "@coterie/service-kit/internal/remote";
-import { Access, Gateway } from "@coterie/service-kit/internal/gateway";
 import { createHost } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
+import { Access, Gateway } from "@coterie/service-kit/internal/gateway";
+import { carrierPair, Link } from "@coterie/service-kit/internal/remote";
 import test from "ava";
 import { createStore } from "../../src/index.ts";
 import { remoteStore, storeMethods } from "../../src/remote.ts";

@@ -1,7 +1,7 @@
 // What only clients have: scopes, and the loss of their gateway.
 
-import { RemoteLog } from "@coterie/service-kit/internal/remote";
 import { Access } from "@coterie/service-kit/internal/gateway";
+import { RemoteLog } from "@coterie/service-kit/internal/remote";
 import { values } from "@coterie/state-machine";
 import { depth } from "@coterie/test-support";
 import test from "ava";

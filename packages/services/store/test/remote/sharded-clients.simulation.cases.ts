@@ -1,9 +1,9 @@
 // Clients of a sharded store, through gateways that hold no replica.
 
-import { Access, Gateway } from "@coterie/service-kit/internal/gateway";
-import { serveSimulated, simulatedLink } from "@coterie/service-kit/internal/testing";
 import { OutcomeUnknownError, StoppedError, TimeoutError } from "@coterie/log-engine";
 import { createRaft } from "@coterie/raft";
+import { Access, Gateway } from "@coterie/service-kit/internal/gateway";
+import { serveSimulated, simulatedLink } from "@coterie/service-kit/internal/testing";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { createStore, storeView } from "../../src/index.ts";

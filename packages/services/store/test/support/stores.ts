@@ -1,6 +1,6 @@
+import { createRaft } from "@coterie/raft";
 import { Gateway } from "@coterie/service-kit/internal/gateway";
 import { serveSimulated, simulatedLink } from "@coterie/service-kit/internal/testing";
-import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { createStore } from "../../src/index.ts";

@@ -1,7 +1,7 @@
 // Each rule for a call holds alone, and at each position of a batch. Add a row for each new rule.
 import { deepEqual } from "node:assert/strict";
-import { Access } from "@coterie/service-kit/internal/gateway";
 import { asRunningWork } from "@coterie/node-kit";
+import { Access } from "@coterie/service-kit/internal/gateway";
 import test from "ava";
 import { run } from "../support/run.ts";
 import { clients } from "../support/stores.ts";

@@ -1,8 +1,8 @@
 // The calls of one turn share a log entry and a client's call, but behave as if each were alone.
 import { mock } from "node:test";
-import { Access } from "@coterie/service-kit/internal/gateway";
 import { asRunningWork } from "@coterie/node-kit";
 import { createRaft } from "@coterie/raft";
+import { Access } from "@coterie/service-kit/internal/gateway";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { Connection } from "../../../service-kit/src/client-protocol/gateway/connection.ts";

@@ -1,13 +1,8 @@
-import { OptionError, type Random } from "@coterie/host";
+import type { Random } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
 import type { ChildOutcome, ErrorInfo, Flow } from "@coterie/queue";
 import { keepsTurn } from "@coterie/queue/internal";
-import {
-  drawKey,
-  keyOption,
-  type OwningRun,
-  ownerOption,
-  traceOption,
-} from "@coterie/service-kit/internal";
+import { drawKey, keyOption, type OwningRun, ownerOption, traceOption } from "@coterie/service-kit/internal";
 import { checkInput, type DefinedTask, hasInputSchema, type NewTask } from "../definition.ts";
 import { knownOptions } from "../known-options.ts";
 import type { TaskMessage } from "../stored-tasks.ts";

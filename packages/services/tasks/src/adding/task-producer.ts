@@ -1,5 +1,5 @@
-import type { Clock, Host, Random, Wait } from "@coterie/host";
-import { Deadline } from "@coterie/node-kit";
+import { Deadline, type Host, type Random } from "@coterie/node-kit";
+import type { Clock, Wait } from "@coterie/ports";
 import type { Flow, PutOptions, Queues } from "@coterie/queue";
 import {
   activeTracer,

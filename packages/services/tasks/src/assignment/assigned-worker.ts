@@ -1,5 +1,6 @@
-import { type Clock, OptionError, StoppedError, sleep, type Wait } from "@coterie/host";
-import { asRunningWork, chooseOptions, endsWithin, guarded } from "@coterie/node-kit";
+import { asRunningWork, endsWithin, guarded, StoppedError, sleep } from "@coterie/node-kit";
+import { chooseOptions, OptionError } from "@coterie/options";
+import type { Clock, Wait } from "@coterie/ports";
 import { type Consumer, type Delivery, NoQueueError, type Queue, rejectionOf } from "@coterie/queue";
 import { occupySlot } from "@coterie/queue/internal/remote";
 import { checkOptions, type WorkOptions, workerTable } from "../options.ts";

@@ -1,8 +1,9 @@
-import { type Cancel, type Host, type NodeId, nextOpening, OptionError, withoutContext } from "@coterie/host";
-import { syncResult } from "@coterie/node-kit";
+import { type Host, nextOpening, withoutContext } from "@coterie/node-kit";
+import { jsonCodec } from "@coterie/node-kit/wire";
+import { OptionError, syncResult } from "@coterie/options";
+import type { Cancel, Channel, NodeId } from "@coterie/ports";
 import { type Consumer, type Delivery, type Queue, type Queues, reasonOf } from "@coterie/queue";
 import { Batcher } from "@coterie/service-kit/internal";
-import { type Channel, jsonCodec } from "@coterie/transport";
 import { isPolicy, type WorkOptions } from "../options.ts";
 import { AssignedWorker } from "./assigned-worker.ts";
 import { Controller, checkedPolicy, type Report } from "./controller.ts";

@@ -1,15 +1,16 @@
 import {
   BusyError,
   type Closable,
+  closable,
   type Host,
-  OptionError,
+  requireHost,
   StoppedError,
   TimeoutError,
-  type Wait,
   Waiting,
   withoutContext,
-} from "@coterie/host";
-import { chooseOptions, closable, requireHost } from "@coterie/node-kit";
+} from "@coterie/node-kit";
+import { chooseOptions, OptionError } from "@coterie/options";
+import type { Wait } from "@coterie/ports";
 import { type BalancerOptions, balancerTable, type WorkerOptions, workerTable } from "../options.ts";
 import { Assignment } from "./assignment.ts";
 import { checkedPolicy } from "./controller.ts";

@@ -1,5 +1,5 @@
-import type { Random } from "@coterie/host";
-import { errorText, syncResult } from "@coterie/node-kit";
+import { errorText, type Random } from "@coterie/node-kit";
+import { syncResult } from "@coterie/options";
 import { Assignment } from "./assignment.ts";
 import { oneQueue, type Policy } from "./policies.ts";
 

@@ -1,4 +1,5 @@
-import { OptionError, type Random } from "@coterie/host";
+import type { Random } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
 
 /** A worker as a policy sees it. */
 export interface WorkerView {

@@ -1,5 +1,5 @@
-import type { Host } from "@coterie/host";
-import { type HandlerCall, ownHandler, runHandler } from "@coterie/host/internal";
+import type { Host } from "@coterie/node-kit";
+import { type HandlerCall, ownHandler, runHandler } from "@coterie/node-kit/internal";
 import { type Consumer, type Delivery, type Queue, reasonOf } from "@coterie/queue";
 import { TaskFailedError } from "../errors.ts";
 import type { FailedTaskContext } from "../options.ts";

@@ -1,5 +1,6 @@
-import { type Clock, OptionError, type Wait } from "@coterie/host";
 import { Deadline } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
+import type { Clock, Wait } from "@coterie/ports";
 import {
   type Attempt,
   type ErrorInfo,

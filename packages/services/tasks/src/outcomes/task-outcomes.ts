@@ -1,5 +1,4 @@
-import { type Host, StoppedError, Waiting, withoutContext } from "@coterie/host";
-import { type Deadline, guarded } from "@coterie/node-kit";
+import { type Deadline, guarded, type Host, StoppedError, Waiting, withoutContext } from "@coterie/node-kit";
 import { type Queues, reasonOf } from "@coterie/queue";
 import type { MessageOutcome, Outcomes } from "@coterie/queue/internal";
 import { errorOf, TaskFailedError, TaskTimeoutError } from "../errors.ts";

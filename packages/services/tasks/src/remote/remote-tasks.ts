@@ -1,7 +1,7 @@
-import { keepPolling, type Link } from "@coterie/service-kit/internal/remote";
-import { type Host, OptionError } from "@coterie/host";
-import { chooseOptions } from "@coterie/node-kit";
+import type { Host } from "@coterie/node-kit";
+import { chooseOptions, OptionError } from "@coterie/options";
 import { GroupLimitError, QueueFullError, type Queues } from "@coterie/queue";
+import { keepPolling, type Link } from "@coterie/service-kit/internal/remote";
 import { checkParts, type TasksOptions, tasksTable } from "../options.ts";
 import { QueuedTasks } from "../queued-tasks.ts";
 import type { ScheduleStore } from "../schedules/schedule-store.ts";

@@ -1,3 +1,6 @@
+import { BusyError } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
+import type { Queues } from "@coterie/queue";
 import {
   type Caller,
   type Check,
@@ -9,8 +12,6 @@ import {
   optional,
   text,
 } from "@coterie/service-kit/internal/gateway";
-import { BusyError, OptionError } from "@coterie/host";
-import type { Queues } from "@coterie/queue";
 import { chooseScheduleOptions } from "../options.ts";
 import { CronTimes } from "../schedules/cron/cron-times.ts";
 import { type Declaration, zoneOf } from "../schedules/declaration.ts";

@@ -1,4 +1,4 @@
-import type { Random } from "@coterie/host";
+import type { Random } from "@coterie/node-kit";
 import type { HeldMessage } from "@coterie/queue/internal";
 import type { InvalidInputError } from "@coterie/service-kit/internal";
 import type { TaskMessage } from "../stored-tasks.ts";

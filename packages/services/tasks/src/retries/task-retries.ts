@@ -1,5 +1,5 @@
-import type { Host, Wait } from "@coterie/host";
-import { Deadline } from "@coterie/node-kit";
+import { Deadline, type Host } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
 import type { MessageInfo, MessagesPage, Queues } from "@coterie/queue";
 import { rethrowAfter } from "@coterie/service-kit/internal";
 import { ignoreMissing } from "../queues/queue-tail.ts";

@@ -1,5 +1,5 @@
-import { type Clock, StoppedError } from "@coterie/host";
-import type { Deadline } from "@coterie/node-kit";
+import { type Deadline, StoppedError } from "@coterie/node-kit";
+import type { Clock } from "@coterie/ports";
 import { reasonOf } from "@coterie/queue";
 import { isPassing } from "../transient-errors.ts";
 import { CronTimes } from "./cron/cron-times.ts";

@@ -1,5 +1,6 @@
-import { type Cancel, type Clock, OptionError, StoppedError, TimeoutError } from "@coterie/host";
-import { sleepUntil } from "@coterie/node-kit";
+import { StoppedError, sleepUntil, TimeoutError } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
+import type { Cancel, Clock } from "@coterie/ports";
 import { reasonOf } from "@coterie/queue";
 import { Batcher } from "@coterie/service-kit/internal";
 import { isPassing } from "../transient-errors.ts";

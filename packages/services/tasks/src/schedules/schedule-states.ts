@@ -1,4 +1,4 @@
-import type { Clock } from "@coterie/host";
+import type { Clock } from "@coterie/ports";
 import { Turns } from "../turns.ts";
 import { titleOf } from "./declaration.ts";
 import { firstOf, type Progress, type Question, type Stored } from "./records/record-kinds.ts";

@@ -1,4 +1,4 @@
-import type { Cancel, Wait } from "@coterie/host";
+import type { Cancel, Wait } from "@coterie/ports";
 import type { Declaration } from "./declaration.ts";
 import type { Progress } from "./records/record-kinds.ts";
 

@@ -1,7 +1,7 @@
 /// <reference lib="es2026.collection" />
 /// <reference lib="esnext.iterator" />
-import { type Cancel, type Host, StoppedError, type Wait, withoutContext } from "@coterie/host";
-import { Deadline } from "@coterie/node-kit";
+import { Deadline, type Host, StoppedError, withoutContext } from "@coterie/node-kit";
+import type { Cancel, Wait } from "@coterie/ports";
 import { type Queues, reasonOf } from "@coterie/queue";
 import { values } from "@coterie/state-machine";
 import { shared, Turns } from "../turns.ts";

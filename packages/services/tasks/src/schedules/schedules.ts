@@ -1,6 +1,7 @@
 /// <reference lib="esnext.iterator" />
-import { type Cancel, type Host, OptionError, type Wait } from "@coterie/host";
-import { Deadline, endsWithin } from "@coterie/node-kit";
+import { Deadline, endsWithin, type Host } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
+import type { Cancel, Wait } from "@coterie/ports";
 import type { Queues } from "@coterie/queue";
 import { values } from "@coterie/state-machine";
 import { chooseScheduleOptions, type ScheduleOptions } from "../options.ts";

@@ -1,5 +1,13 @@
-import { type Cancel, type Host, OptionError } from "@coterie/host";
-import { type CallParts, callHandler, type HandlerCall, hookOf, reportFailure } from "@coterie/host/internal";
+import type { Host } from "@coterie/node-kit";
+import {
+  type CallParts,
+  callHandler,
+  type HandlerCall,
+  hookOf,
+  reportFailure,
+} from "@coterie/node-kit/internal";
+import { OptionError } from "@coterie/options";
+import type { Cancel } from "@coterie/ports";
 import type { HeldMessage } from "@coterie/queue/internal";
 import type { Span } from "@coterie/service-kit/internal";
 

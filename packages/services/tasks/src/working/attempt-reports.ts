@@ -1,4 +1,4 @@
-import type { Clock } from "@coterie/host";
+import type { Clock } from "@coterie/ports";
 import { type Delivery, reasonOf } from "@coterie/queue";
 import { ChunkWriter } from "@coterie/service-kit/internal";
 import { values } from "@coterie/state-machine";

@@ -1,6 +1,6 @@
-import { type Host, OptionError, StoppedError, withoutContext } from "@coterie/host";
-import { beginWork, type HandlerCall, handlerSignal } from "@coterie/host/internal";
-import { isDate } from "@coterie/node-kit";
+import { type Host, isDate, StoppedError, withoutContext } from "@coterie/node-kit";
+import { beginWork, type HandlerCall, handlerSignal } from "@coterie/node-kit/internal";
+import { OptionError } from "@coterie/options";
 import { type Delivery, DeliveryCancelledError, reasonOf } from "@coterie/queue";
 import type { HeldMessage } from "@coterie/queue/internal";
 import { InvalidInputError, retryDelayOf, type Span, validateInput } from "@coterie/service-kit/internal";

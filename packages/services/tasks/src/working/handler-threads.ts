@@ -1,13 +1,16 @@
 import { Worker } from "node:worker_threads";
-import { type Host, OptionError, systemClock, withoutContext } from "@coterie/host";
 import {
   describeError,
   type ErrorInfo,
   endsWithin,
   errorText,
+  type Host,
   rebuildError,
+  systemClock,
   within,
+  withoutContext,
 } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
 import { activeTracer, NonRetryableError } from "@coterie/service-kit/internal";
 import type { TaskContext } from "./attempts.ts";
 import { childForThread } from "./lost-outputs.ts";

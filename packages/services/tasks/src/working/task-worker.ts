@@ -1,5 +1,5 @@
-import type { Host, Wait } from "@coterie/host";
-import { endsWithin } from "@coterie/node-kit";
+import { endsWithin, type Host } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
 import type { Consumer } from "@coterie/queue";
 import { checkOptions } from "../options.ts";
 import type { Attempts } from "./attempts.ts";

@@ -1,7 +1,7 @@
 // `postMessage` turns a Buffer into a Uint8Array, and an instance of a class into a plain object. So a value travels with the
 // names of its classes. The queue's codec then stores or refuses it, as it does for a handler without a thread.
 import { runInThisContext } from "node:vm";
-import { OptionError } from "@coterie/host";
+import { OptionError } from "@coterie/options";
 
 export interface PackedValue {
   readonly value: unknown;

@@ -1,4 +1,4 @@
-import type { Host } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
 import type { Queues } from "@coterie/queue";
 import { internalQueueOf } from "@coterie/service-kit/internal";
 import { isTaskMessage } from "../stored-tasks.ts";

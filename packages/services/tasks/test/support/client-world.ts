@@ -1,6 +1,6 @@
-import { Access } from "@coterie/service-kit/internal/gateway";
 import { createQueues } from "@coterie/queue";
 import { createRaft } from "@coterie/raft";
+import { Access } from "@coterie/service-kit/internal/gateway";
 import { World } from "@coterie/simulation";
 import { connect, serve } from "../../simulation/clients.ts";
 import { createTasks } from "../../src/index.ts";

@@ -1,4 +1,3 @@
-import type { NodeId } from "@coterie/host";
 import type {
   Configuration,
   Entry,
@@ -10,6 +9,7 @@ import type {
   SnapshotJudge,
   StoredEffect,
 } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 import { CommandTooLargeError, ForkedError, OlderFolderError } from "../errors.ts";
 import {
   type Batch,

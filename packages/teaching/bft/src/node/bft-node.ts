@@ -1,4 +1,3 @@
-import { Events, type Wait } from "@coterie/host";
 import {
   LogNode,
   type Opened,
@@ -7,6 +6,8 @@ import {
   type Session,
 } from "@coterie/log-engine";
 import { describeMember } from "@coterie/log-engine/internal";
+import { Events } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
 import type { BftCore } from "../core/bft-core.ts";
 import type { BftEffect } from "../core/votes/evidence.ts";
 import { TimeoutError } from "../errors.ts";

@@ -1,5 +1,5 @@
-import type { Closable, Host } from "@coterie/host";
 import { bootstrap, Checks, openLog } from "@coterie/log-engine";
+import type { Closable, Host } from "@coterie/node-kit";
 import { type ByteCodec, decodeCommand } from "@coterie/state-machine";
 import { isThenable } from "@coterie/state-machine/internal";
 import { BftCore } from "../core/bft-core.ts";

@@ -1,5 +1,5 @@
-import { isNodeId } from "@coterie/host";
-import { refuseUnknown } from "@coterie/node-kit";
+import { refuseUnknown } from "@coterie/options";
+import { isNodeId } from "@coterie/ports";
 import { type StateMachine, stateMachine } from "@coterie/state-machine";
 import type { Evidence } from "../core/votes/evidence.ts";
 import { OptionError } from "../errors.ts";

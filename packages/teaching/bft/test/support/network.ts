@@ -1,3 +1,4 @@
+import { recordsOf } from "@coterie/consensus-suites/test/driven-cores";
 import {
   type Configuration,
   type Entry,
@@ -7,7 +8,6 @@ import {
   type Position,
   Recovery,
 } from "@coterie/log-engine";
-import { recordsOf } from "@coterie/consensus-suites/test/driven-cores";
 import { FakeSignatures } from "../../simulation/fake-signatures.ts";
 import { BftCore, type BftCoreOptions } from "../../src/core/bft-core.ts";
 import type { BftEffect, Evidence } from "../../src/core/votes/evidence.ts";

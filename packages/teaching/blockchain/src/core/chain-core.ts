@@ -1,4 +1,5 @@
-import type { Core, Effect, NodeId, Random } from "@coterie/node-kit";
+import type { Core, Effect, Random } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import { attempt, RefusedError } from "../errors.ts";
 import type { Message, Record as Stored } from "../gen/blockchain.ts";
 import { BlockFetcher } from "./block-fetcher.ts";

@@ -1,6 +1,5 @@
 // Refuses arguments that would have no effect.
-import { OptionError } from "@coterie/host";
-import { refuseUnknown } from "@coterie/node-kit";
+import { OptionError, refuseUnknown } from "@coterie/options";
 
 /** One list for all calls, because programs pass one object to several of them. */
 const optionNames: readonly string[] = ["fee", "depth", "timeoutMs", "signal"];

@@ -1,7 +1,4 @@
-import type { MetricsDescription } from "@coterie/host";
 import {
-  type Channel,
-  type Chosen,
   type Closable,
   closable,
   type Driver,
@@ -9,14 +6,13 @@ import {
   Events,
   type Host,
   journalExtent,
-  OptionError,
-  refuseAsync,
+  type MetricsDescription,
   requireHost,
-  syncResult,
   TimeoutError,
-  type Wait,
   Waiting,
 } from "@coterie/node-kit";
+import { type Chosen, OptionError, refuseAsync, syncResult } from "@coterie/options";
+import type { Channel, Wait } from "@coterie/ports";
 import { openRecordJournal, type RecordJournal } from "@coterie/storage";
 import { ChainCore, type OwnEffect } from "../core/chain-core.ts";
 import type { ChainHeader } from "../core/headers/chain-header.ts";

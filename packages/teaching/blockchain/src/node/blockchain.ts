@@ -1,4 +1,4 @@
-import type { Wait } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
 import type { ChainHeader, Change } from "../core/headers/chain-header.ts";
 import type { Hash } from "../core/headers/hash.ts";
 import type { HeaderChain } from "../core/headers/header-chain.ts";

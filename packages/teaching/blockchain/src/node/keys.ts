@@ -7,7 +7,7 @@ import {
   sign,
   verify,
 } from "node:crypto";
-import { OptionError } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
 import { isHash } from "../core/headers/hash.ts";
 import type { Owner } from "../core/ledger/transaction.ts";
 

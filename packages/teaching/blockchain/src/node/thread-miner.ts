@@ -1,5 +1,5 @@
 import { Worker } from "node:worker_threads";
-import { OptionError } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
 import { isHash } from "../core/headers/hash.ts";
 import type { Header } from "../core/headers/header.ts";
 import { type PublicOwner, refuseSecret } from "./keys.ts";

@@ -1,4 +1,5 @@
-import type { Core, Effect, NodeId } from "@coterie/host";
+import type { Core, Effect } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { Message } from "../gen/election.ts";
 import type { Elected, LeaderState } from "./leader-state.ts";
 

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 
 /** The leader has changed; null while there is none. */
 export interface Elected {

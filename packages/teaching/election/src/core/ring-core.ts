@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { Lap, Message } from "../gen/election.ts";
 import type { ElectionCore, ElectionCoreOptions, ElectionEffect } from "./election-core.ts";
 import { LeaderState } from "./leader-state.ts";

@@ -1,16 +1,16 @@
 import {
   type Closable,
+  closable,
   type Driver,
   drive,
   Events,
   type Host,
   type MetricsDescription,
-  type NodeId,
-  OptionError,
-  type Wait,
+  requireHost,
   Waiting,
-} from "@coterie/host";
-import { type Chosen, closable, refuseUnknown, requireHost, syncResult } from "@coterie/node-kit";
+} from "@coterie/node-kit";
+import { type Chosen, OptionError, refuseUnknown, syncResult } from "@coterie/options";
+import type { NodeId, Wait } from "@coterie/ports";
 import { BullyCore } from "../core/bully-core.ts";
 import type { ElectionCore } from "../core/election-core.ts";
 import type { Elected } from "../core/leader-state.ts";

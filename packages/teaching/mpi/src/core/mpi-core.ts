@@ -1,5 +1,6 @@
-import type { Core, Effect, NodeId } from "@coterie/host";
-import type { Chosen, LateAnswers } from "@coterie/node-kit";
+import type { Core, Effect, LateAnswers } from "@coterie/node-kit";
+import type { Chosen } from "@coterie/options";
+import type { NodeId } from "@coterie/ports";
 import type { Envelope, Frame, Piece } from "../gen/mpi.ts";
 import { type CommunicatorOptions, defaultSilenceMs } from "../options.ts";
 import { DeadlockDetector, type StuckEffect } from "./deadlock-detector.ts";

@@ -1,4 +1,4 @@
-import type { Cancel, Clock } from "@coterie/host";
+import type { Cancel, Clock } from "@coterie/ports";
 
 /** How long to keep the event loop running. A reply usually arrives within this time, or takes much longer. */
 const awakeMs = 1;

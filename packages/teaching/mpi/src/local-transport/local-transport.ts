@@ -1,6 +1,7 @@
 import { createServer, type Server, type Socket } from "node:net";
 import { availableParallelism } from "node:os";
-import { type Cancel, type Channel, type Clock, type NodeId, type Receiver, sleep } from "@coterie/host";
+import { sleep } from "@coterie/node-kit";
+import type { Cancel, Channel, Clock, NodeId, Receiver } from "@coterie/ports";
 import type { Frame } from "../gen/mpi.ts";
 import { BusyPolling } from "./busy-polling.ts";
 import { greetingBytes, type Place, readFrom } from "./incoming.ts";

@@ -1,5 +1,5 @@
 import { BinaryReader } from "@bufbuild/protobuf/wire";
-import { FastWriter } from "@coterie/host";
+import { FastWriter } from "@coterie/node-kit/wire";
 import { Frame } from "../gen/mpi.ts";
 
 // The data format on a socket between two processes on one machine: records with a type (one byte), a length and, for the first

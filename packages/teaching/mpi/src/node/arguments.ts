@@ -1,6 +1,6 @@
 // Refuses arguments that a call would ignore.
-import { OptionError, type Wait } from "@coterie/host";
-import { refuseAsync, refuseUnknown, syncResult } from "@coterie/node-kit";
+import { OptionError, refuseAsync, refuseUnknown, syncResult } from "@coterie/options";
+import type { Wait } from "@coterie/ports";
 import type { Combine } from "../communicator.ts";
 
 /** One list for all calls, because programs pass one object to several of them. */

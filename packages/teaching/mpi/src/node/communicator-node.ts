@@ -1,12 +1,16 @@
 import {
   type Closable,
+  closable,
   type DrivingHost,
   type Host,
-  OptionError,
+  LateAnswers,
+  nextOpening,
+  processIdOf,
+  requireHost,
   seededRandom,
-  type Wait,
-} from "@coterie/host";
-import { type Chosen, closable, LateAnswers, nextOpening, processIdOf, requireHost } from "@coterie/node-kit";
+} from "@coterie/node-kit";
+import { type Chosen, OptionError } from "@coterie/options";
+import type { Wait } from "@coterie/ports";
 import * as collectives from "../collectives.ts";
 import type {
   Combine,

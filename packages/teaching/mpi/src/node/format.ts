@@ -1,6 +1,6 @@
 import { deserialize, serialize } from "node:v8";
-import { OptionError } from "@coterie/host";
 import { isBytes } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
 import type { Received } from "../core/mpi-core.ts";
 import { type ErrorParts, findCloneLoss, restoreError } from "./clone-loss.ts";
 

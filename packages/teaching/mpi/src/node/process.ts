@@ -1,15 +1,15 @@
-import type { MetricsDescription } from "@coterie/host";
 import {
-  type Channel,
   type Driver,
   type DrivingHost,
   drive,
-  OptionError,
+  guarded,
+  type LateAnswers,
+  type MetricsDescription,
   sleep,
-  type Wait,
   Waiting,
-} from "@coterie/host";
-import { type Chosen, guarded, type LateAnswers } from "@coterie/node-kit";
+} from "@coterie/node-kit";
+import { type Chosen, OptionError } from "@coterie/options";
+import type { Channel, Wait } from "@coterie/ports";
 import type { Awaited } from "../core/deadlock-detector.ts";
 import type { Wanted } from "../core/matching.ts";
 import { MpiCore, type OwnEffect, type Received, type Receiving, type Sending } from "../core/mpi-core.ts";

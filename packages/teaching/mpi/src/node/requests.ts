@@ -1,4 +1,4 @@
-import type { Wait } from "@coterie/host";
+import type { Wait } from "@coterie/ports";
 import type { Message, ReceiveRequest, Request } from "../communicator.ts";
 import type { Awaited } from "../core/deadlock-detector.ts";
 import type { Received } from "../core/mpi-core.ts";

@@ -2,8 +2,8 @@ import { type ChildProcess, fork } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { constants, tmpdir } from "node:os";
 import { basename, join } from "node:path";
-import { type Cancel, systemClock } from "@coterie/host";
-import { guarded } from "@coterie/node-kit";
+import { guarded, systemClock } from "@coterie/node-kit";
+import type { Cancel } from "@coterie/ports";
 import { startWatchdog } from "./watchdog.ts";
 
 export interface Program {

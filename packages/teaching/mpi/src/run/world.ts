@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { type Closable, type DrivingHost, systemClock } from "@coterie/host";
+import { type Closable, type DrivingHost, systemClock } from "@coterie/node-kit";
 import type { Communicator } from "../communicator.ts";
 import { LocalTransport } from "../local-transport/local-transport.ts";
 import { communicatorOver } from "../node/communicator-node.ts";

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { Message, Request } from "../gen/mutex.ts";
 import { comesBefore, isLater, isSame } from "./request-order.ts";
 

@@ -1,5 +1,5 @@
 import { createLamportClock, type LamportClock } from "@coterie/clocks";
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { Message, Request } from "../gen/mutex.ts";
 import { Arbiter } from "./arbiter.ts";
 import type { Algorithm, MutexCoreOptions, MutexEffect } from "./mutex-core.ts";

@@ -1,4 +1,5 @@
-import type { Core, Effect, NodeId } from "@coterie/host";
+import type { Core, Effect } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { Joined, Message } from "../gen/mutex.ts";
 
 export interface MutexCoreOptions {

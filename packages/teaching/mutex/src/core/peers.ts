@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { Message } from "../gen/mutex.ts";
 import type { Algorithm, MutexCore, MutexCoreOptions, MutexEffect } from "./mutex-core.ts";
 

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 
 /**
  * The quorum of a node: its row and column when all nodes are arranged in a square. Any two quorums intersect, even if the last

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { Message, Token, Turn } from "../gen/mutex.ts";
 import type { Algorithm, MutexCoreOptions, MutexEffect } from "./mutex-core.ts";
 

@@ -1,17 +1,19 @@
 import {
   type Closable,
+  closable,
   type Driver,
   drive,
   type Host,
   type MetricsDescription,
   nextOpening,
-  OptionError,
   processIdOf,
+  requireHost,
   seededRandom,
-  type Wait,
+  type WaitFailures,
   Waiting,
-} from "@coterie/host";
-import { type Chosen, closable, refuseUnknown, requireHost, type WaitFailures } from "@coterie/node-kit";
+} from "@coterie/node-kit";
+import { type Chosen, OptionError, refuseUnknown } from "@coterie/options";
+import type { Wait } from "@coterie/ports";
 import { type AtomicFile, openAtomicFile } from "@coterie/storage";
 import { MaekawaCore } from "../core/maekawa-core.ts";
 import type { Algorithm, OwnEffect } from "../core/mutex-core.ts";

@@ -1,7 +1,8 @@
 import { equal, notEqual, ok } from "node:assert/strict";
-import { type NodeId, type Random, seededRandom } from "@coterie/host";
 import { EntryKind } from "@coterie/log-engine";
 import type { LogCase } from "@coterie/log-engine/contract";
+import { type Random, seededRandom } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { MessageBody } from "@coterie/replication/test/internals";
 import type { CoresOptions, Member } from "../../test/support/driven-cores.ts";
 import { Table, type TriedCore } from "./table.ts";

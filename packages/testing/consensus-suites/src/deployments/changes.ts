@@ -1,6 +1,7 @@
 // The changes that docs/changing.md allows, and some that it forbids. Each is a bank with two releases.
-import type { Host } from "@coterie/host";
+
 import type { ConsensusHandle } from "@coterie/log-engine";
+import type { Host } from "@coterie/node-kit";
 import type { Release } from "@coterie/simulation";
 import {
   type ByteCodec,

@@ -1,5 +1,8 @@
 import { inspect, isDeepStrictEqual } from "node:util";
-import { type AllowUndefined, type Host, type NodeId, type Random, seededRandom } from "@coterie/host";
+import { type Host, type Random, seededRandom } from "@coterie/node-kit";
+import type { AllowUndefined } from "@coterie/options";
+import type { NodeId } from "@coterie/ports";
+import type { ConsensusOptions } from "@coterie/replication";
 import {
   type Operation,
   type Plan,
@@ -9,7 +12,6 @@ import {
   shuffle,
   type World,
 } from "@coterie/simulation";
-import type { ConsensusOptions } from "@coterie/replication";
 import { smallJournal } from "../../test/support/small-journal.ts";
 import type { Tried } from "../consensus-suites.ts";
 import { allowed, type BankMember, type Change, type Command, mistakes, type View } from "./changes.ts";

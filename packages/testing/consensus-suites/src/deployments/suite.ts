@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { Operation, Suite } from "@coterie/simulation";
 import type { Tried } from "../consensus-suites.ts";
 import { allowed, type BankMember, type Command, mistakes } from "./changes.ts";

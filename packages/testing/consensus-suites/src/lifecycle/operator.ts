@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import { pick, type Settings, type Stage } from "@coterie/simulation";
 import type { RegistersHandle } from "../calls.ts";
 

@@ -1,5 +1,5 @@
-import type { Host } from "@coterie/host";
 import type { Command } from "@coterie/log-engine/contract";
+import type { Host } from "@coterie/node-kit";
 import type { Release, Settings } from "@coterie/simulation";
 import { type StateMachine, stateMachine } from "@coterie/state-machine";
 

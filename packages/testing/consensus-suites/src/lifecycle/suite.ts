@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { Operation, RegisterCall, Suite } from "@coterie/simulation";
 import type { RegistersHandle } from "../calls.ts";
 import { type Tried, workload } from "../consensus-suites.ts";

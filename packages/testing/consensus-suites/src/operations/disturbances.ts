@@ -1,7 +1,8 @@
 // The fault model, in addition to that of the simulator. Nodes are stopped and started one by one, or all restart in any order.
 // Single links are cut or delayed, and single syncs stall. Programs call `campaign`, `forgetLeader` and `transferLeadership` at
 // any time. No clock stops, so leases are valid.
-import type { NodeId, Random } from "@coterie/host";
+import type { Random } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import { type CrashKind, type Pair, pick, shuffle } from "@coterie/simulation";
 import type { Group } from "./group.ts";
 import type { Site } from "./site.ts";

@@ -4,7 +4,8 @@
 // - If no folder has a group any more, it may begin again. So may a copy from before the group had a second member.
 // - Only members of the latest adopted log are adopted. A folder with other voters could begin a history of its own.
 // - With `needsAllFounders: false`, a new folder gets `voters` only if it cannot begin the group with another one.
-import type { NodeId, Random } from "@coterie/host";
+import type { Random } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import { pick } from "@coterie/simulation";
 import { lasts } from "./disturbances.ts";
 import {

@@ -1,8 +1,10 @@
 // The judge of one group. It knows which folders the operator has replaced, and derives from that what the group must do.
-import type { Host, NodeId } from "@coterie/host";
+
 import type { FirstMembers, LeaderInspection, Member, Members } from "@coterie/log-engine";
-import type { Invariant, Stage, World } from "@coterie/simulation";
+import type { Host } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { ConsensusGroupsHandle } from "@coterie/replication";
+import type { Invariant, Stage, World } from "@coterie/simulation";
 import { leaderInvariants } from "../invariants.ts";
 import { lists, mayCommit, mayElect } from "../quorums.ts";
 import type { Inspectable } from "../watch.ts";

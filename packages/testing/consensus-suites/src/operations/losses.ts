@@ -1,6 +1,8 @@
 // Scenes in which folders are lost, restored and adopted. See folders.ts.
-import type { NodeId, Random } from "@coterie/host";
+
 import type { LeaderInspection } from "@coterie/log-engine";
+import type { Random } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import { pick, shuffle } from "@coterie/simulation";
 import { type Action, bounce, delayLastMessages, isolate, lasts, transfer } from "./disturbances.ts";
 import { adoptAll, afterLoss, backUp, destroy, reopen, replace } from "./folders.ts";

@@ -1,6 +1,8 @@
 // The operator's changes of members. They may fail. No call adds a node that is a voter already.
-import type { NodeId, Random, Wait } from "@coterie/host";
+
 import type { Members, MembersChange } from "@coterie/log-engine";
+import type { Random } from "@coterie/node-kit";
+import type { NodeId, Wait } from "@coterie/ports";
 import { pick, shuffle } from "@coterie/simulation";
 import type { Action } from "./disturbances.ts";
 import { type Group, isWitness } from "./group.ts";

@@ -1,6 +1,7 @@
 // Scenes in which two histories run at once: after `recoverQuorum` or `beginFrom`, and with a stray node. Each ends when the nodes of
 // the unwanted history are stopped and emptied, because an empty folder would follow their leader.
-import type { NodeId, Random } from "@coterie/host";
+import type { Random } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import { pick, shuffle } from "@coterie/simulation";
 import { type Action, isolate } from "./disturbances.ts";
 import { eraAfter } from "./folders.ts";

@@ -1,5 +1,6 @@
 // The end of a world: once the faults are over, each group must work, by itself or after the way out that it names.
-import type { NodeId, Random } from "@coterie/host";
+import type { Random } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import { pick, shuffle } from "@coterie/simulation";
 import { reopen, replace } from "./folders.ts";
 import { type Group, hasEntries, isWitness } from "./group.ts";

@@ -1,8 +1,13 @@
-import type { Host, NodeId, Random, Wait } from "@coterie/host";
 import type { ConsensusHandle } from "@coterie/log-engine";
+import type { Host, Random } from "@coterie/node-kit";
+import type { Disk, NodeId, Wait } from "@coterie/ports";
+import type {
+  ConsensusGroupsHandle,
+  ConsensusGroupsOptions,
+  ConsensusOptions,
+  QuorumRecovery,
+} from "@coterie/replication";
 import { type Operation, pick, type Settings, type Stage, type World } from "@coterie/simulation";
-import type { Disk } from "@coterie/storage";
-import type { ConsensusGroupsHandle, ConsensusGroupsOptions, ConsensusOptions, QuorumRecovery } from "@coterie/replication";
 import { type Copy, type Folder, type Founding, Group, isWitness, type Running } from "./group.ts";
 import { rowsMachine, type Written } from "./rows.ts";
 

@@ -1,4 +1,5 @@
-import { type NodeId, seededRandom } from "@coterie/host";
+import { seededRandom } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import { type Operation, type Plan, pick, type Suite } from "@coterie/simulation";
 import { leasesEndFirst } from "../leases.ts";
 import type { Action } from "./disturbances.ts";

@@ -1,7 +1,8 @@
 import { equal, ok } from "node:assert/strict";
-import { type Host, withHost } from "@coterie/host";
 import type { LogCase } from "@coterie/log-engine/contract";
-import { type Disk, DiskError, type DiskFile } from "@coterie/storage";
+import { type Host, withHost } from "@coterie/node-kit";
+import type { Disk, DiskFile } from "@coterie/ports";
+import { DiskError } from "@coterie/storage";
 import { places } from "./places.ts";
 import { Scene, type TriedMember } from "./scene.ts";
 

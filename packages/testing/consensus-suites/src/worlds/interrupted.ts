@@ -1,7 +1,7 @@
 import { ok } from "node:assert/strict";
-import type { NodeId } from "@coterie/host";
 import type { Session } from "@coterie/log-engine";
 import { type Command, type LogCase, Registers } from "@coterie/log-engine/contract";
+import type { NodeId } from "@coterie/ports";
 import { type InterruptedCall, interruptCall, World } from "@coterie/simulation";
 import type { RegistersMember as Member } from "../calls.ts";
 import type { Tried } from "../consensus-suites.ts";

@@ -1,4 +1,4 @@
-import type { Host } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
 import { type Suite, World } from "@coterie/simulation";
 import type { RegistersMember as Member } from "../calls.ts";
 

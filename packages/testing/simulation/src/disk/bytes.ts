@@ -1,4 +1,4 @@
-import { compareBytes } from "@coterie/node-kit";
+import { compareBytes } from "@coterie/ports";
 
 /** The size of a page: larger than most records, and smaller than most writes. */
 export const pageBytes = 4096;

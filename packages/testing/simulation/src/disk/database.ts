@@ -7,7 +7,8 @@
  *  - Without a write-ahead log, a commit is atomic and durable.
  * With `synchronous = OFF`, nothing is synced. See https://sqlite.org/pragma.html#pragma_synchronous.
  */
-import type { Random, StateDatabase, StateStatement } from "@coterie/host";
+import type { Random } from "@coterie/node-kit";
+import type { StateDatabase, StateStatement } from "@coterie/ports";
 import { DiskError, DiskFullError } from "@coterie/storage";
 import { ScratchDatabase } from "#node/disk/scratch-database";
 import { pageBytes } from "./bytes.ts";

@@ -1,4 +1,5 @@
-import { type Disk, DiskError, type DiskFile, FileNotFoundError, InvalidPathError } from "@coterie/storage";
+import type { Disk, DiskFile } from "@coterie/ports";
+import { DiskError, FileNotFoundError, InvalidPathError } from "@coterie/storage";
 import type { Fate, Machine, NodeStep } from "../machine.ts";
 import { type Delay, drawDelay } from "../time/chance.ts";
 import { hashText } from "../time/digest.ts";

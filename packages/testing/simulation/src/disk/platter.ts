@@ -16,8 +16,8 @@
  *  - While the machine is down, its disk may be replaced with an empty one, or restored to an earlier state.
  * Not simulated: writes to the wrong place, reads that fail only temporarily, and the loss of synced data.
  */
-import type { Random } from "@coterie/host";
-import { concatBytes } from "@coterie/node-kit";
+import type { Random } from "@coterie/node-kit";
+import { concatBytes } from "@coterie/ports";
 import { DiskError, DiskFullError } from "@coterie/storage";
 import { type Delay, happens, pick } from "../time/chance.ts";
 import { areZeros, SparseBytes } from "./bytes.ts";

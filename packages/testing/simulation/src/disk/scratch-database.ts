@@ -11,7 +11,8 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import type { Random, StateDatabase } from "@coterie/host";
+import type { Random } from "@coterie/node-kit";
+import type { StateDatabase } from "@coterie/ports";
 
 /** The database itself, or its write-ahead log. */
 export type Ending = "" | "-wal";

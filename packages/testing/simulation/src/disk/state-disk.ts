@@ -1,4 +1,5 @@
-import type { Clock, Random, StateDatabase, StateDisk, StateReader, StateWriter } from "@coterie/host";
+import type { Random } from "@coterie/node-kit";
+import type { Clock, StateDatabase, StateDisk, StateReader, StateWriter } from "@coterie/ports";
 import { SimulatedDatabase } from "./database.ts";
 import { ioError, type SimulatedDisk } from "./disk.ts";
 import type { Inode, Platter } from "./platter.ts";

@@ -6,7 +6,7 @@
  * neither does a process behind a cut link. A hint may be late, and so may arrive when the process is back. A false hint names
  * any peer, on one machine or on all of them at once.
  */
-import type { Random } from "@coterie/host";
+import type { Random } from "@coterie/node-kit";
 import type { Machine } from "../machine.ts";
 import { happens, pick } from "../time/chance.ts";
 import type { Timeline } from "../time/timeline.ts";

@@ -1,4 +1,4 @@
-import type { LinkStatus } from "@coterie/transport";
+import type { LinkStatus } from "@coterie/ports";
 import type { Timeline } from "../time/timeline.ts";
 import { Connection } from "./connection.ts";
 import type { Wire } from "./wire.ts";

@@ -15,8 +15,8 @@
  * a machine that is down is lost. A message to a paused machine waits. Messages are never corrupted, because TCP or CURVE would
  * detect that. Messages from a machine to itself always arrive, at the same instant, in a later event.
  */
-import type { NodeId, Random } from "@coterie/host";
-import type { LinkStatus, SendOptions } from "@coterie/transport";
+import type { Random } from "@coterie/node-kit";
+import type { LinkStatus, NodeId, SendOptions } from "@coterie/ports";
 import { anyIncarnation, type Fate, type Machine } from "../machine.ts";
 import { drawDelay, happens } from "../time/chance.ts";
 import { hashBytes } from "../time/digest.ts";

@@ -1,21 +1,18 @@
-import type { NodeId } from "@coterie/host";
+import { TransportClosedError } from "@coterie/node-kit/rpc";
+import { encodeInto, FastWriter } from "@coterie/node-kit/wire";
 import {
   type Channel,
-  ChannelInUseError,
   type ChannelOptions,
   type Codec,
-  encodeInto,
-  FastWriter,
-  InvalidNodeIdError,
   isNodeId,
   type LinkStatus,
-  NobodyAnsweredError,
+  type NodeId,
   type Receiver,
   type SendOptions,
   type Transport,
-  TransportClosedError,
   type Wait,
-} from "@coterie/transport";
+} from "@coterie/ports";
+import { ChannelInUseError, InvalidNodeIdError, NobodyAnsweredError } from "@coterie/transport";
 import type { WarningCode } from "../errors.ts";
 import type { Machine } from "../machine.ts";
 import type { Timeline } from "../time/timeline.ts";

@@ -1,4 +1,4 @@
-import type { Random } from "@coterie/host";
+import type { Random } from "@coterie/node-kit";
 import type { Machine } from "../machine.ts";
 import { drawDelay } from "../time/chance.ts";
 import type { NetworkModel } from "./model.ts";

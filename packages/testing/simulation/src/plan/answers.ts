@@ -1,4 +1,4 @@
-import type { Random } from "@coterie/host";
+import type { Random } from "@coterie/node-kit";
 import type { Operation, Workload } from "../suite.ts";
 
 /** How many calls of one kind were made, and how many of them were answered. */

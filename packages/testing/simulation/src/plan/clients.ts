@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { Operation, Workload } from "../suite.ts";
 import { hashText } from "../time/digest.ts";
 import type { World } from "../world/world.ts";

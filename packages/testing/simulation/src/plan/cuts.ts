@@ -1,4 +1,5 @@
-import type { NodeId, Random } from "@coterie/host";
+import type { Random } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { Pair } from "../network/network.ts";
 import { happens, pick } from "../time/chance.ts";
 import type { Step } from "./plan.ts";

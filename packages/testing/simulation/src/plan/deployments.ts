@@ -1,4 +1,5 @@
-import type { NodeId, Random } from "@coterie/host";
+import type { Random } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import { happens, pick, shuffle } from "../time/chance.ts";
 import type { Fault } from "./plan.ts";
 

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import { isDamage } from "@coterie/storage";
 import type { NodeFailure, World } from "../world/world.ts";
 import { hasCause } from "./causes.ts";

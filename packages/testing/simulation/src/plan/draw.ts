@@ -1,4 +1,5 @@
-import { type NodeId, type Random, seededRandom } from "@coterie/host";
+import { type Random, seededRandom } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import { calmDisk, type DiskModel } from "../disk/platter.ts";
 import { WorldOptionsError } from "../errors.ts";
 import { calmNetwork, type NetworkModel } from "../network/network.ts";

@@ -1,4 +1,5 @@
-import type { NodeId, Random } from "@coterie/host";
+import type { Random } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import { calmDisk } from "../disk/platter.ts";
 import type { Release } from "../machine.ts";
 import { calmNetwork, type Pair } from "../network/network.ts";

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { DiskModel } from "../disk/platter.ts";
 import { PlanError } from "../errors.ts";
 import type { Release } from "../machine.ts";

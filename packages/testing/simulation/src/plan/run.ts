@@ -1,4 +1,5 @@
-import { type NodeId, seededRandom } from "@coterie/host";
+import { seededRandom } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import { WorldOptionsError } from "../errors.ts";
 import type { Event } from "../machine.ts";
 import type { Invariant, Operation, Script, Stage, Suite } from "../suite.ts";

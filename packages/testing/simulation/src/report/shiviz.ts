@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { TraceEntry } from "../world/trace.ts";
 
 /** The regular expression to give to ShiViz together with the log. */

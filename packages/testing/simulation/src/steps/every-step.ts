@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
-import { refuseUnknown } from "@coterie/node-kit";
+import { refuseUnknown } from "@coterie/options";
+import type { NodeId } from "@coterie/ports";
 import { WorldOptionsError } from "../errors.ts";
 import type { NodeStep } from "../machine.ts";
 import { type GivenScene, type Place, type StepFault, type SteppedOperation, TrialRun } from "./trial.ts";

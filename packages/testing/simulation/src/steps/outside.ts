@@ -1,6 +1,5 @@
 // Steps in systems that the simulator cannot see, such as a database or a backup target.
-import type { Host } from "@coterie/host";
-import { sleepUntil } from "@coterie/node-kit";
+import { type Host, sleepUntil } from "@coterie/node-kit";
 import { WorldOptionsError } from "../errors.ts";
 import { SimulatedHost } from "../world/host.ts";
 

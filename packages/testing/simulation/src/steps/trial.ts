@@ -1,5 +1,5 @@
 // One run of an operation, with at most one fault.
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { Fate, NodeStep } from "../machine.ts";
 import { isAmbientUse } from "../plan/causes.ts";
 import type { CrashKind, World } from "../world/world.ts";

@@ -1,4 +1,4 @@
-import type { Random } from "@coterie/host";
+import type { Random } from "@coterie/node-kit";
 
 /** A duration: at least `minMs`, plus an exponentially distributed time with the mean `meanMs`. */
 export interface Delay {

@@ -1,4 +1,4 @@
-import type { Random } from "@coterie/host";
+import type { Random } from "@coterie/node-kit";
 import type { Globals } from "./ambient.ts";
 
 /**

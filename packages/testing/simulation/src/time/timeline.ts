@@ -1,4 +1,4 @@
-import type { Random } from "@coterie/host";
+import type { Random } from "@coterie/node-kit";
 import { type Event, type Kind, kinds, type Machine } from "../machine.ts";
 import { Digest } from "./digest.ts";
 import { EventQueue } from "./queue.ts";

@@ -1,4 +1,4 @@
-import type { Wait } from "@coterie/host";
+import type { Wait } from "@coterie/ports";
 import type { World } from "../world/world.ts";
 
 /** More work than narrow links can carry at once. */

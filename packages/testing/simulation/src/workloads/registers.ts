@@ -1,5 +1,6 @@
 import { checkLinearizable, type History, type KvInput, type KvOutput, kv } from "@coterie/checker";
-import type { Random, Wait } from "@coterie/host";
+import type { Random } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
 import type { Workload } from "../suite.ts";
 
 /** How to access the registers on a node. Values are numbers. A register is null before the first put. */

@@ -1,6 +1,7 @@
 import { checkCounter, checkSet, type EventualOptions, type EventualReport } from "@coterie/checker";
-import type { Random, Wait } from "@coterie/host";
-import { chooseOptions, type OptionRule } from "@coterie/node-kit";
+import type { Random } from "@coterie/node-kit";
+import { chooseOptions, type OptionRule } from "@coterie/options";
+import type { Wait } from "@coterie/ports";
 import { WorldOptionsError } from "../errors.ts";
 import type { Operation, Workload } from "../suite.ts";
 

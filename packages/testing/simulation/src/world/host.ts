@@ -1,15 +1,14 @@
-import type {
-  Cancel,
-  Clock,
-  Host,
-  MeasuredPart,
-  MetricsDescription,
-  MetricsSource,
-  NodeId,
-  Random,
-} from "@coterie/host";
-import { MetricsRegistry, NodeHealth } from "@coterie/node-kit";
+import {
+  type Host,
+  type MeasuredPart,
+  type MetricsDescription,
+  MetricsRegistry,
+  type MetricsSource,
+  NodeHealth,
+  type Random,
+} from "@coterie/node-kit";
 import { type GroupRegister, HostRegister } from "@coterie/node-kit/internal";
+import type { Cancel, Clock, NodeId } from "@coterie/ports";
 import { diskRoomOf, openCompactingJournal } from "@coterie/storage";
 import { SimulatedDisk } from "../disk/disk.ts";
 import { SimulatedStateDisk } from "../disk/state-disk.ts";

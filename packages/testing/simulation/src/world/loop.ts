@@ -1,4 +1,4 @@
-import type { Random } from "@coterie/host";
+import type { Random } from "@coterie/node-kit";
 import { WorldOptionsError } from "../errors.ts";
 import type { Event, Machine } from "../machine.ts";
 import { forbiddenGlobals, type Globals } from "../time/ambient.ts";

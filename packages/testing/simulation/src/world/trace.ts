@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 
 /** An event in the trace of a run. */
 export interface TraceEntry {

@@ -1,4 +1,4 @@
-import type { Cancel, Clock, NodeId } from "@coterie/host";
+import type { Cancel, Clock, NodeId } from "@coterie/ports";
 
 /** A warning of a run, with all its repeats. */
 export interface SimulatedWarning {

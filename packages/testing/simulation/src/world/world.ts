@@ -1,4 +1,5 @@
-import { type Host, type NodeId, type Random, seededRandom } from "@coterie/host";
+import { type Host, type Random, seededRandom } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import { calmDisk, type DiskCopy, type DiskModel, Platter } from "../disk/platter.ts";
 import type { SimulatedStateDisk } from "../disk/state-disk.ts";
 import { UnknownNodeError, WorldOptionsError } from "../errors.ts";

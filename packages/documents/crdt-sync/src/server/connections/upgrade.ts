@@ -1,7 +1,8 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
-import type { Chosen, Host } from "@coterie/node-kit";
+import type { Host } from "@coterie/node-kit";
 import { isLocalRequest, isLoopback, SILENCE_MS_MAX, WebSocketAcceptor } from "@coterie/node-kit/web-server";
+import type { Chosen } from "@coterie/options";
 import type { WebSocket } from "ws";
 import type { Grant, ServeOptions } from "../../options.ts";
 import { CHECKED_PROTOCOL, PROTOCOL, VERSION_PREFIX } from "../../wire/handshake.ts";

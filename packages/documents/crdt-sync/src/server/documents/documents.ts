@@ -1,5 +1,6 @@
 import { InvalidUpdateError } from "@coterie/crdt";
-import { type Chosen, type Host, syncResult, warnOfSetting } from "@coterie/node-kit";
+import type { Host } from "@coterie/node-kit";
+import { type Chosen, syncResult, warnOfSetting } from "@coterie/options";
 import { isDamage, JournalFailedError } from "@coterie/storage";
 import { DocumentDeletedError, DocumentsFullError } from "../../errors.ts";
 import type { ServeOptions } from "../../options.ts";

@@ -1,14 +1,7 @@
 import type { Document, Schema, Text } from "@coterie/crdt";
-import {
-  closable,
-  errorText,
-  type Host,
-  OptionError,
-  refuseAsync,
-  StoppedError,
-  syncResult,
-  type Wait,
-} from "@coterie/node-kit";
+import { closable, errorText, type Host, StoppedError } from "@coterie/node-kit";
+import { OptionError, refuseAsync, syncResult } from "@coterie/options";
+import type { Wait } from "@coterie/ports";
 import type { Content } from "../../content.ts";
 import { DocumentDeletedError } from "../../errors.ts";
 import { checkedName } from "../names.ts";

@@ -1,5 +1,7 @@
 import { copyContent, decodeLike } from "@coterie/crdt/history";
-import { type Clock, chooseOptions, isBytes, OptionError, type Wait } from "@coterie/node-kit";
+import { isBytes } from "@coterie/node-kit";
+import { chooseOptions, OptionError } from "@coterie/options";
+import type { Clock, Wait } from "@coterie/ports";
 import { DocumentCopyError, DocumentDeletedError } from "../../errors.ts";
 import { type ListOptions, listTable } from "../../options.ts";
 import { checkedName, isCompanion, NAME_BYTES_MAX } from "../names.ts";

@@ -7,7 +7,8 @@ import {
   type Schema,
   type TextOptions,
 } from "@coterie/crdt";
-import { type Chosen, type Host, nextOpening, syncResult } from "@coterie/node-kit";
+import { type Host, nextOpening } from "@coterie/node-kit";
+import { type Chosen, syncResult } from "@coterie/options";
 import { isDamage } from "@coterie/storage";
 import type { Content } from "../../content.ts";
 import type { Recorder } from "../../history/recorder.ts";

@@ -1,6 +1,6 @@
 import type { ApplyReport, SyncSource } from "@coterie/crdt";
 import { decodeLike } from "@coterie/crdt/history";
-import type { Clock } from "@coterie/node-kit";
+import type { Clock } from "@coterie/ports";
 import { isEmptyCopy, missingIn, type OtherCopy, updateFor } from "../../catch-up.ts";
 import { type Content, onChange, sourceOf } from "../../content.ts";
 import { UnsentChanges } from "../../unsent.ts";

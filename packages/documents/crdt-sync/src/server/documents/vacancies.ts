@@ -1,4 +1,5 @@
-import { type Clock, oldestKey } from "@coterie/node-kit";
+import { oldestKey } from "@coterie/node-kit";
+import type { Clock } from "@coterie/ports";
 
 /** A caller gives up when no document was closed for this long. */
 const PATIENCE_MS = 10_000;

@@ -1,4 +1,5 @@
-import { endsWithin, errorText, type Host, StoppedError, TimeoutError, type Wait } from "@coterie/node-kit";
+import { endsWithin, errorText, type Host, StoppedError, TimeoutError } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
 import { isDamage } from "@coterie/storage";
 import { DocumentDeletedError } from "../../errors.ts";
 import type { Documents } from "../documents/documents.ts";

@@ -1,5 +1,6 @@
 import { type AntiEntropy, type ApplyReport, createAntiEntropy, Reader, Writer } from "@coterie/crdt";
-import { bytesCodec, type Channel, type Host } from "@coterie/node-kit";
+import { bytesCodec, type Host } from "@coterie/node-kit";
+import type { Channel } from "@coterie/ports";
 import type { Presence, SharedDocument } from "../documents/shared-document.ts";
 import { PushSource } from "./push-source.ts";
 

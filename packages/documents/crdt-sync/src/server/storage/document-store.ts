@@ -1,5 +1,6 @@
 import { Reader, Writer } from "@coterie/crdt";
-import { type Disk, type Health, journalExtent, oldestKey } from "@coterie/node-kit";
+import { type Health, journalExtent, oldestKey } from "@coterie/node-kit";
+import type { Disk } from "@coterie/ports";
 import { isDamage, type Journal, openHealingJournal, openSnapshots, peekJournal } from "@coterie/storage";
 import { folderOf, nameOf } from "../names.ts";
 import { Turns } from "../turns.ts";

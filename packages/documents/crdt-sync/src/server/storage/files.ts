@@ -1,4 +1,4 @@
-import type { Disk } from "@coterie/node-kit";
+import type { Disk } from "@coterie/ports";
 import type { Snapshot, SnapshotStore } from "@coterie/storage";
 
 export async function readWhole(snapshots: SnapshotStore, snapshot: Snapshot): Promise<Uint8Array> {

@@ -1,4 +1,5 @@
-import type { Disk, Health } from "@coterie/node-kit";
+import type { Health } from "@coterie/node-kit";
+import type { Disk } from "@coterie/ports";
 import { JournalCorruptError } from "@coterie/storage";
 
 const FOLDER = "crdt-sync";

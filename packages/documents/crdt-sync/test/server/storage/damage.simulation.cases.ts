@@ -1,5 +1,6 @@
 import type { Text } from "@coterie/crdt";
-import { type Disk, NodeHealth, seededRandom, withHost } from "@coterie/node-kit";
+import { NodeHealth, seededRandom, withHost } from "@coterie/node-kit";
+import type { Disk } from "@coterie/ports";
 import { pick, World } from "@coterie/simulation";
 import test from "ava";
 import {

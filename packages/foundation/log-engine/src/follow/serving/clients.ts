@@ -1,4 +1,5 @@
-import { type NodeId, TimeoutError } from "@coterie/host";
+import { TimeoutError } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { AskRequest } from "../../gen/follow.ts";
 import { type FollowChannels, heartbeatMs, methods } from "../channels.ts";
 import { abandoned, changedMembers, nothing, type Serving, UncertainError, type Within } from "./serving.ts";

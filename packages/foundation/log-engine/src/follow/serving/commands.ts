@@ -1,6 +1,7 @@
-import { BusyError, type NodeId } from "@coterie/host";
+import { BusyError } from "@coterie/node-kit";
+import type { IncomingCall } from "@coterie/node-kit/rpc";
+import type { NodeId } from "@coterie/ports";
 import { ResultNotKeptError } from "@coterie/state-machine";
-import type { IncomingCall } from "@coterie/transport";
 import { compareHistories } from "../../core/history.ts";
 import { MembersBehindError } from "../../errors.ts";
 import type { ForwardRequest, ForwardResponse } from "../../gen/follow.ts";

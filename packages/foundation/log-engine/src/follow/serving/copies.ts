@@ -1,4 +1,4 @@
-import { BusyError } from "@coterie/host";
+import { BusyError } from "@coterie/node-kit";
 import { withHead } from "@coterie/state-machine";
 import type { History } from "../../core/history.ts";
 import { FollowedHistory } from "../../gen/follow.ts";

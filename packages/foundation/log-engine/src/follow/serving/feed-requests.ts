@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { FollowResponse } from "../../gen/follow.ts";
 import { linksOf } from "../../links.ts";
 import { type FollowChannels, heartbeatMs, methods } from "../channels.ts";

@@ -1,7 +1,8 @@
-import { BusyError, type Host, type NodeId, StoppedError, TimeoutError, type Wait } from "@coterie/host";
-import { syncResult } from "@coterie/node-kit";
+import { BusyError, type Host, StoppedError, TimeoutError } from "@coterie/node-kit";
+import type { IncomingCall } from "@coterie/node-kit/rpc";
+import { syncResult } from "@coterie/options";
+import type { NodeId, Wait } from "@coterie/ports";
 import { diskRoomOf } from "@coterie/storage";
-import type { IncomingCall } from "@coterie/transport";
 import type { ConsensusStatus } from "../../consensus.ts";
 import type { History } from "../../core/history.ts";
 import type { Members } from "../../core/members.ts";

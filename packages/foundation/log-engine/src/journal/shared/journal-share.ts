@@ -1,4 +1,5 @@
-import { type Clock, sleep } from "@coterie/host";
+import { sleep } from "@coterie/node-kit";
+import type { Clock } from "@coterie/ports";
 import type { DiskRoom, Excerpt, Journal, Replay } from "@coterie/storage";
 import { SharedRecord } from "../../gen/log.ts";
 import type { LogErrors } from "../../protocol.ts";

@@ -1,4 +1,5 @@
-import { type Disk, peekJournal } from "@coterie/storage";
+import type { Disk } from "@coterie/ports";
+import { peekJournal } from "@coterie/storage";
 import { SharedRecord } from "../../gen/log.ts";
 import { groupsFolder, type Protocol } from "../../protocol.ts";
 import { protocolNames } from "../other-protocols.ts";

@@ -1,6 +1,6 @@
-import type { Cancel, Host } from "@coterie/host";
-import { journalExtent } from "@coterie/node-kit";
-import { type Disk, type DiskRoom, diskRoomOf, isDamage, type Journal, openJournal } from "@coterie/storage";
+import { type Host, journalExtent } from "@coterie/node-kit";
+import type { Cancel, Disk } from "@coterie/ports";
+import { type DiskRoom, diskRoomOf, isDamage, type Journal, openJournal } from "@coterie/storage";
 import { SharedRecord } from "../../gen/log.ts";
 import { groupsFolder, type Protocol } from "../../protocol.ts";
 import { type Abandon, JournalRepair, type RepairLink } from "../journal-repair.ts";

@@ -1,4 +1,4 @@
-import type { Cancel, Clock } from "@coterie/host";
+import type { Cancel, Clock } from "@coterie/ports";
 import type { Replica } from "@coterie/state-machine";
 import { logStart, type Position, positionOf } from "../../core/log.ts";
 import { StoppedError } from "../../errors.ts";

@@ -1,5 +1,5 @@
-import type { Events, NodeId } from "@coterie/host";
-import { isError } from "@coterie/node-kit";
+import { type Events, isError } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { Outcome } from "@coterie/state-machine";
 import { isDamage } from "@coterie/storage";
 import { isDiskFull } from "@coterie/storage/errors";

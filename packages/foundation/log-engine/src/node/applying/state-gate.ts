@@ -1,4 +1,5 @@
-import { type Cancel, type Host, type Wait, Waiting } from "@coterie/host";
+import { type Host, Waiting } from "@coterie/node-kit";
+import type { Cancel, Wait } from "@coterie/ports";
 import { isThenable } from "@coterie/state-machine/internal";
 import { warnOfMachine } from "../../warn.ts";
 

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import { digestsAgree } from "@coterie/state-machine/internal";
 import type { Digest } from "../../gen/log.ts";
 

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import { digestsAgree } from "@coterie/state-machine/internal";
 import type { AnyOrderingCore } from "../../core/ordering-core.ts";
 import { type Digest, type DigestReport, type Entry, EntryKind, FirstEntry } from "../../gen/log.ts";

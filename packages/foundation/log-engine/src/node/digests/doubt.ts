@@ -1,4 +1,5 @@
-import { type Cancel, type NodeId, type Wait, Waiting } from "@coterie/host";
+import { Waiting } from "@coterie/node-kit";
+import type { Cancel, NodeId, Wait } from "@coterie/ports";
 import type { Digest } from "../../gen/log.ts";
 import { inGroup } from "../../protocol.ts";
 import type { OpenedLog } from "../open.ts";

@@ -1,4 +1,4 @@
-import type { Clock } from "@coterie/host";
+import type { Clock } from "@coterie/ports";
 import type { Digest, DigestRecord } from "../../gen/log.ts";
 import type { GroupJournal } from "../../journal/group-journal.ts";
 

@@ -1,4 +1,4 @@
-import type { Cancel } from "@coterie/host";
+import type { Cancel } from "@coterie/ports";
 import { type DiskRoom, diskRoomOf } from "@coterie/storage";
 import type { AnyOrderingCore, Intake } from "../../core/ordering-core.ts";
 import type { SnapshotPolicy } from "../../snapshots/policy.ts";

@@ -1,4 +1,5 @@
-import { type Cancel, type Clock, type WaitFailures, Waiting } from "@coterie/host";
+import { type WaitFailures, Waiting } from "@coterie/node-kit";
+import type { Cancel, Clock } from "@coterie/ports";
 import { type LoggedCommand, type Outcome, ResultNotKeptError, type Urgency } from "@coterie/state-machine";
 import type { AnyOrderingCore } from "../../core/ordering-core.ts";
 import { Checks, type ProposeOptions } from "../../options.ts";

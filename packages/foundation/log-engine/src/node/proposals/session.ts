@@ -1,5 +1,14 @@
-import { BusyError, type Clock, StoppedError, sleep, TimeoutError, Waiting } from "@coterie/host";
-import { errorText, OptionError as MistakeError, oldestKey } from "@coterie/node-kit";
+import {
+  BusyError,
+  errorText,
+  oldestKey,
+  StoppedError,
+  sleep,
+  TimeoutError,
+  Waiting,
+} from "@coterie/node-kit";
+import { OptionError as MistakeError } from "@coterie/options";
+import type { Clock } from "@coterie/ports";
 import { ResultNotKeptError, SessionExpiredError } from "@coterie/state-machine";
 import { OptionError, OutcomeUnknownError } from "../../errors.ts";
 import type { Limits, ProposeOptions } from "../../options.ts";

@@ -1,4 +1,5 @@
-import { type Clock, type NodeId, type Wait, Waiting } from "@coterie/host";
+import { Waiting } from "@coterie/node-kit";
+import type { Clock, NodeId, Wait } from "@coterie/ports";
 import type { Replica } from "@coterie/state-machine";
 import { TimeoutError } from "../../errors.ts";
 import type { MachineWord } from "../../gen/log.ts";

@@ -1,4 +1,5 @@
-import type { Cancel, Host, NodeId } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
+import type { Cancel, NodeId } from "@coterie/ports";
 import type { StateMachine } from "@coterie/state-machine";
 import type { MachineWord } from "../../gen/log.ts";
 import { warnOfMachine } from "../../warn.ts";

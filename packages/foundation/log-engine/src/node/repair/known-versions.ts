@@ -1,5 +1,5 @@
 // What the owner of a state machine knows from elsewhere about the versions that the group's members have.
-import type { NodeId, Wait } from "@coterie/host";
+import type { NodeId, Wait } from "@coterie/ports";
 
 type Presumption = number | ((member: NodeId) => number);
 type VersionCheck = (version: number, wait: Wait) => Promise<void> | undefined;

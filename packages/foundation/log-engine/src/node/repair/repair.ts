@@ -1,5 +1,5 @@
-import { type Cancel, type NodeId, type Wait, Waiting } from "@coterie/host";
-import { errorText } from "@coterie/node-kit";
+import { errorText, Waiting } from "@coterie/node-kit";
+import type { Cancel, NodeId, Wait } from "@coterie/ports";
 import type { FullDiskSteps, Replica } from "@coterie/state-machine";
 import { atOnce } from "@coterie/state-machine/internal";
 import { isDamage, JournalFailedError } from "@coterie/storage";

@@ -1,5 +1,5 @@
-import type { Cancel } from "@coterie/host";
 import { errorText, sleepUntil } from "@coterie/node-kit";
+import type { Cancel } from "@coterie/ports";
 import { isDamage } from "@coterie/storage";
 import type { AnyOrderingCore } from "../../core/ordering-core.ts";
 import type { RepairLink } from "../../journal/journal-repair.ts";

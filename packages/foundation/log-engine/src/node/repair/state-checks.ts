@@ -1,5 +1,5 @@
-import type { Cancel } from "@coterie/host";
 import { sleepUntil } from "@coterie/node-kit";
+import type { Cancel } from "@coterie/ports";
 import type { Replica } from "@coterie/state-machine";
 import { isDamage } from "@coterie/storage";
 import type { Applier } from "../applying/applier.ts";

@@ -1,4 +1,4 @@
-import type { Clock, Wait } from "@coterie/host";
+import type { Clock, Wait } from "@coterie/ports";
 
 /** After a barrier, commands need no other one for this long. */
 const validMs = 10_000;

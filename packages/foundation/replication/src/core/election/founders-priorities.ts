@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { OtherPriorities, ReplicationState } from "../replication-state.ts";
 
 // Until the members first change, each founder has the priorities from its own options. If those differ, the founders may take

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import { isUncounted } from "../folders/counting.ts";
 import { hash } from "../quiescence-state.ts";
 import type { Progress } from "../replication/progress.ts";

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import { noteActivity } from "../quiescence.ts";
 import type { ReplicationState } from "../replication-state.ts";
 import { isFarBehind } from "./backlog.ts";

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { HeartbeatResponse } from "../../gen/leader.ts";
 import { sendHeartbeat } from "../heartbeats.ts";
 import { mayCampaign } from "../leadership.ts";

@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import { Configuration, EntryKind, votersExcept } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 import { type Adoption, type Charter, Standing } from "../../gen/leader.ts";
 import type { LeaderMessage, ReplicationState } from "../replication-state.ts";
 import { draftCharter, dropLog, holdCharter, logIdOf, membersOf } from "./charter.ts";

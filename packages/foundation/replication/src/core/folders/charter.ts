@@ -1,4 +1,3 @@
-import type { NodeId } from "@coterie/host";
 import {
   type Configuration,
   type Entry,
@@ -8,6 +7,7 @@ import {
   Members,
 } from "@coterie/log-engine";
 import { FirstEntry } from "@coterie/log-engine/internal";
+import type { NodeId } from "@coterie/ports";
 import type { Charter, HeldCharter } from "../../gen/leader.ts";
 import { earlierId } from "../../legacy/birth.ts";
 import { hash } from "../quiescence-state.ts";

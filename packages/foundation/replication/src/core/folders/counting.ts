@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import { type Folder, reachedByQuorum, type Tally, tally } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 import type { ReplicationState } from "../replication-state.ts";
 
 // Quorums consist of folders. Each message names its sender's folder, and an answer counts only if the configuration lists that

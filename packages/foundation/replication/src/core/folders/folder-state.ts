@@ -1,5 +1,6 @@
-import type { NodeId, Random } from "@coterie/host";
 import { Configuration, type RecoveredLog } from "@coterie/log-engine";
+import type { Random } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { HardState, RollCall, StoredFolder } from "../../gen/leader.ts";
 import { folderOfBirth } from "../../legacy/birth.ts";
 import { recoveredIn } from "../fingerprint.ts";

@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import { majority, votersExcept } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 import { type Charter, Standing } from "../../gen/leader.ts";
 import { campaignSoon } from "../election/election-timeout.ts";
 import { hasOtherFirstMembers, isOnlyVoter } from "../membership/first-members.ts";

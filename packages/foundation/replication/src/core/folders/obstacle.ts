@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import { reachedByQuorum, tally, votersExcept } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 import { Standing } from "../../gen/leader.ts";
 import type { ReplicationState } from "../replication-state.ts";
 import { adoptsItself, objectionOf, ownAdoption } from "./adoption.ts";

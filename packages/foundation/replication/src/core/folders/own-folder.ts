@@ -1,6 +1,6 @@
-import type { NodeId } from "@coterie/host";
 import { votersExcept } from "@coterie/log-engine";
 import { anyFolder } from "@coterie/log-engine/internal";
+import type { NodeId } from "@coterie/ports";
 import type { Heartbeat, Introduction, StoredFolder } from "../../gen/leader.ts";
 import { isOnlyVoter } from "../membership/first-members.ts";
 import type { ReplicationState } from "../replication-state.ts";

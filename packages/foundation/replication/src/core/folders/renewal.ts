@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import { anyFolder } from "@coterie/log-engine/internal";
+import type { NodeId } from "@coterie/ports";
 import { resetProgress } from "../leadership.ts";
 import { appendConfiguration, areEnough } from "../membership/membership-changes.ts";
 import type { LeaderMessage, ReplicationState } from "../replication-state.ts";

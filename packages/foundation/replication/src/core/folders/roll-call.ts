@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import { votersExcept } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 import { type Charter, type RollCall, Standing } from "../../gen/leader.ts";
 import { becomeFollower } from "../leadership.ts";
 import type { LeaderMessage, ReplicationState } from "../replication-state.ts";

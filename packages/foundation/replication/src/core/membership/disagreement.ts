@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import { tally } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 import type { Introduction } from "../../gen/leader.ts";
 import { isRival } from "../../legacy/continuation.ts";
 import { foundersIn, recoveredIn } from "../fingerprint.ts";

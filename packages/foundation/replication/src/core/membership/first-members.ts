@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import { foundersIn } from "../fingerprint.ts";
 import { holdCharter } from "../folders/charter.ts";
 import type { LeaderMessage, ReplicationState } from "../replication-state.ts";

@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import { Configuration, EntryKind, type Member, Members, tally } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 import { otherPrioritiesOf } from "../election/founders-priorities.ts";
 import { askToCampaign, successor } from "../election/leadership-transfer.ts";
 import { withMarks } from "../folders/charter.ts";

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import { recoveredIn } from "../fingerprint.ts";
 import type { LeaderMessage, ReplicationState } from "../replication-state.ts";
 

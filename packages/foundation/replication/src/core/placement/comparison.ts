@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import { type Members, reachedByQuorum } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 
 // Compares two voters as leaders of a group, from one round of measurements.
 

@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import type { Members } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 import type { Advantage } from "./comparison.ts";
 import type { Evidence } from "./evidence.ts";
 

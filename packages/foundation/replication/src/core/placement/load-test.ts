@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { LoadRequest, LoadResult } from "../../gen/placement.ts";
 import type { Measurements } from "./comparison.ts";
 import type { Peer } from "./peer.ts";

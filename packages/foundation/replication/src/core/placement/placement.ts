@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import { type Members, reachedByQuorum } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 import type { LoadEnd, LoadRequest } from "../../gen/placement.ts";
 import { type Advantage, advantageOf, type Measurements, wayBack } from "./comparison.ts";
 import { Evidence } from "./evidence.ts";

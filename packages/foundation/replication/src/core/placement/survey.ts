@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { PlacementMessage, Probe, Report } from "../../gen/placement.ts";
 import { clearMs, type Measurements } from "./comparison.ts";
 import { Peer, type Traffic } from "./peer.ts";

@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import type { Entry } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 import type { ProposeResponse } from "../../gen/leader.ts";
 import { type Forwarded, type Forwarder, Forwarding } from "./proposal-forwarding.ts";
 

@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import { sizeOf } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 import type { ProposeRequest, ProposeResponse } from "../../gen/leader.ts";
 import type { LeaderOptions } from "../leader-options.ts";
 

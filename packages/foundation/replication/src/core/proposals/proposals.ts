@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import { EntryKind } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 import type { ProposeRequest } from "../../gen/leader.ts";
 import { appendOwn } from "../leadership.ts";
 import type { ReplicationState } from "../replication-state.ts";

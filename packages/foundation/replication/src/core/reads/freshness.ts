@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { Heartbeat, HeartbeatResponse } from "../../gen/leader.ts";
 
 /** Everything that any member committed before `at` (on this node's clock) is at or before `index`. */

@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import { type Members, tally } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 
 /** Where a voter's log ended when the voter received a request for reads up to this ticket. */
 interface LogEnd {

@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import { votersExcept } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 import type { ReadRequest, ReadResponse } from "../../gen/leader.ts";
 import { folderOf, reachedByFolders } from "../folders/counting.ts";
 import { sendHeartbeats } from "../heartbeats.ts";

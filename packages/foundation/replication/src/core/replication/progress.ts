@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import { LogReader } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 
 /** What a leader knows about a favoured voter's state machine. */
 export interface Backlog {

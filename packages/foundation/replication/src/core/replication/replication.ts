@@ -1,6 +1,6 @@
-import type { NodeId } from "@coterie/host";
 import { type Entry, EntryKind, reachedByQuorum, sizeOf } from "@coterie/log-engine";
 import { firstEntryHeadBytes } from "@coterie/log-engine/internal";
+import type { NodeId } from "@coterie/ports";
 import type { AppendRequest, AppendResponse, Heartbeat, HeartbeatResponse } from "../../gen/leader.ts";
 import { backlogReport, noteBacklog } from "../election/backlog.ts";
 import { folderOf, reachedByFolders } from "../folders/counting.ts";

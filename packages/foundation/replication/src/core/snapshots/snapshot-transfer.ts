@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import { Members, type SnapshotMeta, type SnapshotOrigin } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 import { recoveredIn } from "../fingerprint.ts";
 import { hasOtherGroupId, hasRivalEntries, logIdOf } from "../folders/charter.ts";
 import { becomeFollower } from "../leadership.ts";

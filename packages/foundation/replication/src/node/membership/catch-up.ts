@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { MessageBody } from "../../consensus-protocol.ts";
 import type { LeaderCore } from "../../core/leader-core.ts";
 

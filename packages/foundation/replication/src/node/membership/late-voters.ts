@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import { type LeaderInspection, type Member, Members, reachedByQuorum } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 
 /**
  * The voters whose logs end before `index`, if `voters` have no quorum without them. With these voters, the group would commit

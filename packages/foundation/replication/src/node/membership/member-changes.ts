@@ -1,4 +1,3 @@
-import { type Cancel, type Clock, type NodeId, type Wait, Waiting } from "@coterie/host";
 import {
   type ChangeOptions,
   Configuration,
@@ -10,7 +9,8 @@ import {
   type MembersChange,
 } from "@coterie/log-engine";
 import { weightOf } from "@coterie/log-engine/internal";
-import { sleepUntil } from "@coterie/node-kit";
+import { sleepUntil, Waiting } from "@coterie/node-kit";
+import type { Cancel, Clock, NodeId, Wait } from "@coterie/ports";
 import type { MessageBody } from "../../consensus-protocol.ts";
 import type { LeaderCore } from "../../core/leader-core.ts";
 import type { ChangeRefusal, Reach, WantedMembers } from "../../core/membership/membership-changes.ts";

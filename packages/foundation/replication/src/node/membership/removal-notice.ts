@@ -1,5 +1,6 @@
-import { type Cancel, type Channel, type Clock, type NodeId, TimeoutError } from "@coterie/host";
 import type { LeaderInspection } from "@coterie/log-engine";
+import { TimeoutError } from "@coterie/node-kit";
+import type { Cancel, Channel, Clock, NodeId } from "@coterie/ports";
 import type { MessageBody } from "../../consensus-protocol.ts";
 import type { LeaderMessage } from "../../core/replication-state.ts";
 import type { Removed } from "../../gen/leader.ts";

@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import type { Member } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 import type { AdmissionAnswer, RemovalRequest } from "../../gen/leader.ts";
 import { beginChange, changing, type Outcome } from "./admission.ts";
 import { CatchUp } from "./catch-up.ts";

@@ -1,7 +1,7 @@
-import { type Cancel, type Channel, type NodeId, type Random, Waiting } from "@coterie/host";
 import { type ChangeOptions, Checks, type ConsensusErrors } from "@coterie/log-engine";
 import { urgent } from "@coterie/log-engine/internal";
-import { errorText } from "@coterie/node-kit";
+import { errorText, type Random, Waiting } from "@coterie/node-kit";
+import type { Cancel, Channel, NodeId } from "@coterie/ports";
 import type { MessageBody } from "../../consensus-protocol.ts";
 import type { LeaderMessage } from "../../core/replication-state.ts";
 import type { AdmissionAnswer, AdmissionRequest, ReadRequest, ReadResponse } from "../../gen/leader.ts";

@@ -1,4 +1,3 @@
-import type { NodeId } from "@coterie/host";
 import {
   GroupStateError as AnyGroupStateError,
   type Configuration,
@@ -8,7 +7,7 @@ import {
   tally,
 } from "@coterie/log-engine";
 import { GroupDisk, groupsFolder, inStoredGroup, SharedJournal } from "@coterie/log-engine/internal";
-import type { Disk } from "@coterie/storage";
+import type { Disk, NodeId } from "@coterie/ports";
 import { type QuorumRecoveryReport, recover } from "./recover-quorum.ts";
 
 /** How to recover a host's groups after other hosts have failed for good. */

@@ -1,4 +1,3 @@
-import type { NodeId } from "@coterie/host";
 import {
   Checks,
   Configuration,
@@ -8,7 +7,8 @@ import {
   type RecoveredLog,
 } from "@coterie/log-engine";
 import { anyFolder, groupsFolder, inStoredGroup, type StoredGroup } from "@coterie/log-engine/internal";
-import { type Disk, openJournal } from "@coterie/storage";
+import type { Disk, NodeId } from "@coterie/ports";
+import { openJournal } from "@coterie/storage";
 import { withoutRecovery, withRecovery } from "../../core/fingerprint.ts";
 import { plainFolder } from "../../core/folders/folder-state.ts";
 import { storedVoteIn } from "../../core/replication-state.ts";

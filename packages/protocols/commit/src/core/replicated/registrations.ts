@@ -1,4 +1,5 @@
-import type { NodeId, Random } from "@coterie/host";
+import type { Random } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import { intervalOf, type Pace } from "../alarm.ts";
 import { type CommitEffect, sendTo } from "../effects.ts";
 import { setLimited } from "../maps.ts";

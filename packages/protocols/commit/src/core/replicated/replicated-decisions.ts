@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { Message } from "../../gen/commit.ts";
 import { Alarm, Backoff, intervalOf, type Pace } from "../alarm.ts";
 import { type CommitEffect, sendTo } from "../effects.ts";

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { Commit } from "../../gen/commit.ts";
 import type { Backoff } from "../alarm.ts";
 import type { StepState } from "../effects.ts";

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { Vote } from "../../gen/commit.ts";
 import { type Arbiters, quorumOf } from "../arbiters.ts";
 import { type CommitEffect, type Flags, type MessageKind, sendTo } from "../effects.ts";

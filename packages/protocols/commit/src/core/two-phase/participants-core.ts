@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { Heuristic, Message, Prepare, Refusal } from "../../gen/commit.ts";
 import { Alarm, Backoff, intervalOf, type Pace } from "../alarm.ts";
 import type { Arbiters } from "../arbiters.ts";

@@ -1,4 +1,4 @@
-import { BusyError, type Host } from "@coterie/host";
+import { BusyError, type Host } from "@coterie/node-kit";
 import { type Site, siteKey } from "../../core/transaction-id.ts";
 import type { TransactionLimits } from "../../options.ts";
 import type { Outcome } from "../coordinator.ts";

@@ -1,5 +1,5 @@
-import { OptionError } from "@coterie/host";
 import { findJsonLoss } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
 import type { Perform } from "../participant.ts";
 
 /** Operations on a key-value store in a transaction. Values can be anything that JSON can represent. */

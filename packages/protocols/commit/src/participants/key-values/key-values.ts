@@ -1,5 +1,6 @@
-import { type AllowUndefined, type Closable, type Host, isNodeId } from "@coterie/host";
-import { chooseOptions, closable, type OptionTable, requireHost } from "@coterie/node-kit";
+import { type Closable, closable, type Host, requireHost } from "@coterie/node-kit";
+import { type AllowUndefined, chooseOptions, type OptionTable } from "@coterie/options";
+import { isNodeId } from "@coterie/ports";
 import type { Deadlocks } from "./locks.ts";
 import { type KeyValues, Store } from "./store.ts";
 import { StoreJournal } from "./store-journal.ts";

@@ -1,4 +1,4 @@
-import type { Host } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
 import { getOrCreate } from "../../core/maps.ts";
 import { isOlder, type TransactionId } from "../../core/transaction-id.ts";
 

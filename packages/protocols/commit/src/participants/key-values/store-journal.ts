@@ -1,5 +1,6 @@
-import { type Cancel, FastWriter, type Host } from "@coterie/host";
-import { journalExtent } from "@coterie/node-kit";
+import { type Host, journalExtent } from "@coterie/node-kit";
+import { FastWriter } from "@coterie/node-kit/wire";
+import type { Cancel } from "@coterie/ports";
 import { JournalFailedError, openRecordJournal, type RecordJournal } from "@coterie/storage";
 import { type Site, siteKey, siteOf, type TransactionId } from "../../core/transaction-id.ts";
 import { type Change, type Prepared, StoreRecord } from "../../gen/key-values.ts";

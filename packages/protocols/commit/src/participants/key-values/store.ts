@@ -1,4 +1,4 @@
-import { OptionError } from "@coterie/host";
+import { OptionError } from "@coterie/options";
 import { getOrCreate } from "../../core/maps.ts";
 import type { Site, TransactionId } from "../../core/transaction-id.ts";
 import { ConflictError } from "../../errors.ts";

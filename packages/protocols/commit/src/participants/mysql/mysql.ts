@@ -1,6 +1,6 @@
-import type { Host, NodeId } from "@coterie/host";
-import { isNodeId, OptionError } from "@coterie/host";
-import { chooseOptions, type OptionTable } from "@coterie/node-kit";
+import type { Host } from "@coterie/node-kit";
+import { chooseOptions, OptionError, type OptionTable } from "@coterie/options";
+import { isNodeId, type NodeId } from "@coterie/ports";
 import { getOrCreate } from "../../core/maps.ts";
 import type { TransactionId } from "../../core/transaction-id.ts";
 import { ConnectionQueue } from "../connection-queue.ts";

@@ -1,4 +1,4 @@
-import { OptionError } from "@coterie/host";
+import { OptionError } from "@coterie/options";
 import { textOf, tokensOf } from "../sql-tokens.ts";
 import { type Ask, errorNumberOf } from "./mysql-pool.ts";
 import { type Named, namedDatabases, type QualifiedName } from "./named-databases.ts";

@@ -1,4 +1,4 @@
-import { OptionError } from "@coterie/host";
+import { OptionError } from "@coterie/options";
 import type { ConnectionQueue } from "../connection-queue.ts";
 import { type DatabaseServer, ignore } from "../database-server.ts";
 import type { DriverOptions } from "../driver-query.ts";

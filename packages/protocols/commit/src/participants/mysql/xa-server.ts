@@ -1,4 +1,5 @@
-import { type Host, OptionError } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
 import { connectMs, DatabaseServer } from "../database-server.ts";
 import type { Connections } from "../takeover/spare-connections.ts";
 import {

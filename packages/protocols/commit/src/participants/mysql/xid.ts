@@ -1,4 +1,4 @@
-import { OptionError } from "@coterie/host";
+import { OptionError } from "@coterie/options";
 import type { TransactionId } from "../../core/transaction-id.ts";
 
 /** The `formatID` of this package's XA transactions: "cote" in ASCII. */

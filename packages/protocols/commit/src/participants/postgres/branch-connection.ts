@@ -1,4 +1,4 @@
-import { OptionError } from "@coterie/host";
+import { OptionError } from "@coterie/options";
 import type { ConnectionQueue } from "../connection-queue.ts";
 import { ignore } from "../database-server.ts";
 import type { DriverQuery } from "../driver-query.ts";

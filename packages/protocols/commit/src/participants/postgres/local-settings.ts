@@ -1,5 +1,5 @@
 // Prisma's transactions join the outer one, so PostgreSQL does not end their local settings.
-import { OptionError } from "@coterie/host";
+import { OptionError } from "@coterie/options";
 import type { Ask } from "./finish-prepared.ts";
 import type { SettingChange } from "./setting-changes.ts";
 

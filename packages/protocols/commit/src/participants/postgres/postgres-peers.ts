@@ -1,4 +1,5 @@
-import type { Host, NodeId } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import { originOf } from "../../core/transaction-id.ts";
 import { ignore } from "../database-server.ts";
 import { type Connections, withSpare } from "../takeover/spare-connections.ts";

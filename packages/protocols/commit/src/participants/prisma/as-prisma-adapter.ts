@@ -1,5 +1,5 @@
 // Implements the driver-adapter interface of Prisma 7, which @prisma/driver-adapter-utils declares, without importing it.
-import { OptionError } from "@coterie/host";
+import { OptionError } from "@coterie/options";
 import { EndedError } from "../../errors.ts";
 import { beforeVoteOf } from "../before-vote.ts";
 import { Checkouts, refuse, sendDriverQuery } from "../driver-query.ts";

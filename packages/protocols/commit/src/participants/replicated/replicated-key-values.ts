@@ -1,5 +1,6 @@
-import { type AllowUndefined, type Closable, type Host, isNodeId, type NodeId, sleep } from "@coterie/host";
-import { type Chosen, chooseOptions, closable, type OptionTable, requireHost } from "@coterie/node-kit";
+import { type Closable, closable, type Host, requireHost, sleep } from "@coterie/node-kit";
+import { type AllowUndefined, type Chosen, chooseOptions, type OptionTable } from "@coterie/options";
+import { isNodeId, type NodeId } from "@coterie/ports";
 import { getOrCreate } from "../../core/maps.ts";
 import type { Site, TransactionId } from "../../core/transaction-id.ts";
 import { ConflictError } from "../../errors.ts";

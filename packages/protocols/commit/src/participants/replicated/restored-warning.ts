@@ -1,5 +1,5 @@
-import type { Host } from "@coterie/host";
 import type { Consensus } from "@coterie/log-engine";
+import type { Host } from "@coterie/node-kit";
 import { warnOnce } from "../warn-once.ts";
 
 type Member = Pick<Consensus<never, unknown, never, unknown>, "inspect" | "on">;

@@ -1,5 +1,5 @@
 // After a disk error, a commit may be visible, or appear after a crash. So a one-phase commit stores its id, and looks for it.
-import { sleep, systemClock } from "@coterie/host";
+import { sleep, systemClock } from "@coterie/node-kit";
 import type { TransactionId } from "../../core/transaction-id.ts";
 import { type Connection, isClosed, isForbidden } from "./connection.ts";
 

@@ -1,5 +1,5 @@
 // Runs a user's query, unless SQLite would silently do something else than the query says.
-import { OptionError } from "@coterie/host";
+import { OptionError } from "@coterie/options";
 import { isBlank } from "../query.ts";
 import type { Connection } from "./connection.ts";
 import { tokensOf } from "./tokens.ts";

@@ -1,4 +1,4 @@
-import type { Host } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
 import type { ParticipantHost } from "../participant.ts";
 import type { PeerBranch } from "./takeover.ts";
 

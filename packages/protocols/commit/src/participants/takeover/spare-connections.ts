@@ -1,5 +1,4 @@
-import type { Host } from "@coterie/host";
-import { within } from "@coterie/node-kit";
+import { type Host, within } from "@coterie/node-kit";
 import type { ConnectionQueue } from "../connection-queue.ts";
 import { ignore } from "../database-server.ts";
 

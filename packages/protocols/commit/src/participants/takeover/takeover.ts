@@ -1,5 +1,6 @@
-import { type Host, isNodeId, type NodeId, OptionError } from "@coterie/host";
-import type { Chosen, OptionRule } from "@coterie/node-kit";
+import type { Host } from "@coterie/node-kit";
+import { type Chosen, OptionError, type OptionRule } from "@coterie/options";
+import { isNodeId, type NodeId } from "@coterie/ports";
 import { type TransactionId, takeoverName } from "../../core/transaction-id.ts";
 import type { CoordinatorOptions } from "../../options.ts";
 import { ignore } from "../database-server.ts";

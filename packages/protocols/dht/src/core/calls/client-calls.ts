@@ -1,6 +1,6 @@
 import { createHybridClock, type HybridClock } from "@coterie/clocks";
-import type { NodeId } from "@coterie/host";
 import { deleteOldest, Fifo } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { Entry, Stamp } from "../../gen/dht.ts";
 import { identifierOf } from "../identifiers.ts";
 import { type Content, isNewer, laterOf, stampOf } from "../storage/entry.ts";

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { Entry, ReplicaStatus, Stamp } from "../../gen/dht.ts";
 import type { Identifier } from "../identifiers.ts";
 import { combine, isSameStamp, laterOf, type Merge } from "../storage/entry.ts";

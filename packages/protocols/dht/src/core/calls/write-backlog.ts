@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import { oldestKey } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { Entry } from "../../gen/dht.ts";
 import { bytesOf } from "../storage/entry.ts";
 import type { QuorumCall } from "./quorum-call.ts";

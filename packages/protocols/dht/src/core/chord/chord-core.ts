@@ -1,5 +1,5 @@
-import type { Core, Effect, NodeId } from "@coterie/host";
-import type { LateAnswers } from "@coterie/node-kit";
+import type { Core, Effect, LateAnswers } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { ChordMessage, Contact, Neighbour, Pointers as RemotePointers } from "../../gen/dht.ts";
 import { distance, type Identifier } from "../identifiers.ts";
 import { Requests } from "../requests.ts";

@@ -1,4 +1,5 @@
-import type { Effect, NodeId } from "@coterie/host";
+import type { Effect } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { Contact, DhtRecord, Entries, KademliaMessage, Nearby } from "../../gen/dht.ts";
 import { ClientCalls } from "../calls/client-calls.ts";
 import { ExpiryChecks } from "../calls/expiry-checks.ts";

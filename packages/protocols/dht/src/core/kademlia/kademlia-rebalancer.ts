@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { Contact, Entry } from "../../gen/dht.ts";
 import { type Identifier, identifierBits, xor } from "../identifiers.ts";
 import { TransferWindow } from "../rebalancing/transfer-window.ts";

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { KademliaMessage } from "../../gen/dht.ts";
 import type { RoutingTable } from "./routing-table.ts";
 

@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import type { LateAnswers } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { Contact, KademliaMessage } from "../../gen/dht.ts";
 import { type Identifier, identifierBits, identifierOf, xor } from "../identifiers.ts";
 import { type Patience, Requests } from "../requests.ts";

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { Contact, Nearby } from "../../gen/dht.ts";
 import type { Identifier } from "../identifiers.ts";
 import { nearestFirst } from "./routing-table.ts";

@@ -1,5 +1,5 @@
-import type { Core, Effect, NodeId } from "@coterie/host";
-import { deleteOldest } from "@coterie/node-kit";
+import { type Core, deleteOldest, type Effect } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { MulticastMessage, Parcel, Post } from "../../gen/dht.ts";
 import { identifierOf } from "../identifiers.ts";
 import { KnownRing, placed } from "../known-ring.ts";

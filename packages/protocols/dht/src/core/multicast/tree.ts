@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { Contact } from "../../gen/dht.ts";
 import { after, distance, type Identifier, identifierBits, isBetween } from "../identifiers.ts";
 import type { KnownRing } from "../known-ring.ts";

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { Identifier } from "../identifiers.ts";
 import { KnownRing } from "../known-ring.ts";
 import { RangeSet } from "./range-set.ts";

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import { distance, type Identifier, identifierBits, identifierOf, isUpTo } from "../identifiers.ts";
 import {
   type Arc,

@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import { deleteOldest } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { TableStatus } from "../../gen/dht.ts";
 import { majority, type Placement } from "../placement/member-placement.ts";
 import type { Replica } from "../storage/replica.ts";

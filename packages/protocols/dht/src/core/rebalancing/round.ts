@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { Entry, Horizon, TableStatus } from "../../gen/dht.ts";
 import type { Arc, Placement } from "../placement/member-placement.ts";
 import type { RangeSet } from "../placement/range-set.ts";

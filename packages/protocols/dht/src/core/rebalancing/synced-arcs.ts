@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import { distance, identifierBits, isUpTo } from "../identifiers.ts";
 import type { Arc } from "../placement/member-placement.ts";
 

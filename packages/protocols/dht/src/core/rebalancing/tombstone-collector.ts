@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { Horizon, Span } from "../../gen/dht.ts";
 import { straight } from "../identifiers.ts";
 import { type Arc, majority } from "../placement/member-placement.ts";

@@ -1,4 +1,4 @@
-import type { Effect, Persist } from "@coterie/host";
+import type { Effect, Persist } from "@coterie/node-kit";
 import type { DhtRecord, Entry, ReplicaState, Stamp, Written } from "../../gen/dht.ts";
 import { batches, bytesOf, combine, deletionOf, isNewer, memoryOf, stampOf } from "./entry.ts";
 import { EntryStore } from "./entry-store.ts";

@@ -1,4 +1,5 @@
-import type { Core, NodeId } from "@coterie/host";
+import type { Core } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 
 /** An item was received for the first time. */
 export interface Heard<Item> {

@@ -1,4 +1,5 @@
-import type { Effect, NodeId, Random } from "@coterie/host";
+import type { Effect, Random } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { FloodingOptions, ProtocolSettings } from "../../options.ts";
 import { listOf } from "../peers.ts";
 import type { DisseminationCore, Heard } from "./dissemination-core.ts";

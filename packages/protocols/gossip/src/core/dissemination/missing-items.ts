@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import { oldestKey } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import { type Links, noLinks, watchProgress } from "../links.ts";
 
 export interface Announcer {

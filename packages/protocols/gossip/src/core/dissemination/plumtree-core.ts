@@ -1,4 +1,5 @@
-import type { Effect, NodeId } from "@coterie/host";
+import type { Effect } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { BroadcastOptions, ProtocolSettings } from "../../options.ts";
 import { type Links, replyMsOf } from "../links.ts";
 import type { DisseminationCore, Heard, Lost } from "./dissemination-core.ts";

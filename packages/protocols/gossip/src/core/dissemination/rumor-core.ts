@@ -1,5 +1,5 @@
-import type { Core, Effect, NodeId, Random } from "@coterie/host";
-import { Fifo } from "@coterie/node-kit";
+import { type Core, type Effect, Fifo, type Random } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { ProtocolSettings, RumorsOptions } from "../../options.ts";
 import { type Links, noLinks } from "../links.ts";
 import { listOf, samplePeers } from "../peers.ts";

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 
 // Two items that cross a cycle at the same time can prune different links of it, and so split the tree. Therefore only one sender
 // at a time prunes the shared tree, and only with items that are far enough apart. That tree has short paths only for its first

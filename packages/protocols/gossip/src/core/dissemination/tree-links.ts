@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import { deleteOldest } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import { listOf, type Peers } from "../peers.ts";
 
 /** The name of the tree that all senders may use. Any other tree has the id of its only sender. */

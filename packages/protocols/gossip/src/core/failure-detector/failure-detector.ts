@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { Message } from "../../gen/membership.ts";
 
 /** The body of a membership message. */

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { MembershipSettings } from "../membership/settings.ts";
 import type { DetectorContext, FailureDetector } from "./failure-detector.ts";
 import { PhiAccrual } from "./phi-accrual.ts";

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { PingRequest } from "../../gen/membership.ts";
 import type { CrashChecks } from "./crash-checks.ts";
 import type { DetectorContext } from "./failure-detector.ts";

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import { type Links, replyMsOf } from "../links.ts";
 
 /** No measurement, and no claim of a member, makes this node wait longer for a reply. */

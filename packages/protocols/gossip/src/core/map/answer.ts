@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { Children, Digest, Entry, Leaf, SyncAnswer, SyncRequest, Verdicts } from "../../gen/replica.ts";
 import { answerQueries } from "./context-sync.ts";
 import { entryBytes, versionOf } from "./entry.ts";

@@ -1,5 +1,5 @@
-import type { Core, Effect, NodeId } from "@coterie/host";
-import { Patience } from "@coterie/node-kit";
+import { type Core, type Effect, Patience } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { SyncAnswer, SyncRequest } from "../../gen/replica.ts";
 import type { MapSettings } from "../../options.ts";
 import { type Links, noLinks, replyMsOf, watchProgress } from "../links.ts";

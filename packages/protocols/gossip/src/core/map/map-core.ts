@@ -1,7 +1,7 @@
 import type { HybridStamp, WallClock } from "@coterie/clocks";
 import { murmur3 } from "@coterie/hashing";
-import type { Core, Effect, NodeId, Random } from "@coterie/host";
-import { deleteOldest } from "@coterie/node-kit";
+import { type Core, deleteOldest, type Effect, type Random } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { Entry, ReplicaRecord } from "../../gen/replica.ts";
 import type { MapSettings } from "../../options.ts";
 import { RumorCore, type RumorCoreOptions, type RumorMessage } from "../dissemination/rumor-core.ts";

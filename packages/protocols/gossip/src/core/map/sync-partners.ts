@@ -1,4 +1,5 @@
-import type { NodeId, Random } from "@coterie/host";
+import type { Random } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { MapSettings } from "../../options.ts";
 import { listOf, type Peers, samplePeers } from "../peers.ts";
 

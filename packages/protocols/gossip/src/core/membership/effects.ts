@@ -1,4 +1,5 @@
-import type { Effect, NodeId } from "@coterie/host";
+import type { Effect } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { MemberRecord, Message, UserEvent } from "../../gen/membership.ts";
 
 /** A membership change, as reported to the application. */

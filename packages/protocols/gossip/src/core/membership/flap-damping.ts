@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import { deleteOldest } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 
 interface Penalty {
   readonly points: number;

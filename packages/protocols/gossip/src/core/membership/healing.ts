@@ -1,4 +1,5 @@
-import type { NodeId, Random } from "@coterie/host";
+import type { Random } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import { State } from "../../gen/membership.ts";
 import type { Member } from "./member-list.ts";
 import type { MemberStates } from "./member-states.ts";

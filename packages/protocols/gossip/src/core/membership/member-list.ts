@@ -1,4 +1,5 @@
-import type { NodeId, Random } from "@coterie/host";
+import type { Random } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import { type MemberRecord, State } from "../../gen/membership.ts";
 import { ringNeighbours } from "../overlay.ts";
 import type { Suspicion } from "./suspicion.ts";

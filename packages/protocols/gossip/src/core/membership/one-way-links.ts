@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import { State } from "../../gen/membership.ts";
 import type { DetectorContext } from "../failure-detector/failure-detector.ts";
 import type { Links } from "../links.ts";

@@ -1,5 +1,4 @@
-import { isNodeId } from "@coterie/host";
-import { compareBytes } from "@coterie/node-kit";
+import { compareBytes, isNodeId } from "@coterie/ports";
 import { type MemberRecord, State } from "../../gen/membership.ts";
 
 /**

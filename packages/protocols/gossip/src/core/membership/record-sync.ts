@@ -1,4 +1,5 @@
-import type { NodeId, Random } from "@coterie/host";
+import type { Random } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { Digest, Holdings, MemberRecord, Message, Page } from "../../gen/membership.ts";
 import type { MessageKind } from "../failure-detector/failure-detector.ts";
 import { bucketCount, bucketOf, isInService } from "./member-list.ts";

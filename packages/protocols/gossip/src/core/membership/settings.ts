@@ -1,4 +1,4 @@
-import { chooseOptions, nearest, type OptionRule, type OptionTable } from "@coterie/node-kit";
+import { chooseOptions, nearest, type OptionRule, type OptionTable } from "@coterie/options";
 import { OptionError } from "../../errors.ts";
 
 /** Parameters of the membership protocol. Durations in milliseconds, sizes in bytes. */

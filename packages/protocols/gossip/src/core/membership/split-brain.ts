@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
-import { refuseAsync, refuseUnknown, syncResult } from "@coterie/node-kit";
+import { refuseAsync, refuseUnknown, syncResult } from "@coterie/options";
+import type { NodeId } from "@coterie/ports";
 import { OptionError } from "../../errors.ts";
 
 /** One node's view of a cluster in which some members are unreachable. */

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 
 /** How long suspicions last in a cluster of a given size. */
 export interface SuspicionTerms {

@@ -1,4 +1,4 @@
-import type { Random } from "@coterie/host";
+import type { Random } from "@coterie/node-kit";
 
 /** This many new records in one quick interval count as a bulk change. */
 export const bulkRecords = 16;

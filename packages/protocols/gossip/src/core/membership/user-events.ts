@@ -1,5 +1,5 @@
-import { isNodeId, type NodeId } from "@coterie/host";
-import { deleteOldest, utf8Length } from "@coterie/node-kit";
+import { deleteOldest } from "@coterie/node-kit";
+import { isNodeId, type NodeId, utf8Length } from "@coterie/ports";
 import type { UserEvent } from "../../gen/membership.ts";
 import { BroadcastQueue } from "./broadcast-queue.ts";
 import { isBelievable } from "./incarnation.ts";

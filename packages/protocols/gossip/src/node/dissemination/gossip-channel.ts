@@ -1,16 +1,17 @@
 import {
-  type AllowUndefined,
-  type ChannelOptions,
   type Closable,
-  type Codec,
+  closable,
   type Driver,
   drive,
+  guarded,
+  HoldingChannel,
   type Host,
-  type NodeId,
   nextOpening,
   processIdOf,
-} from "@coterie/host";
-import { chooseOptions, closable, guarded, HoldingChannel, requireHost } from "@coterie/node-kit";
+  requireHost,
+} from "@coterie/node-kit";
+import { type AllowUndefined, chooseOptions } from "@coterie/options";
+import type { ChannelOptions, Codec, NodeId } from "@coterie/ports";
 import type { DisseminationCore, Heard, Item, Lost } from "../../core/dissemination/dissemination-core.ts";
 import { FloodingCore } from "../../core/dissemination/flooding-core.ts";
 import { PlumtreeCore } from "../../core/dissemination/plumtree-core.ts";

@@ -1,4 +1,4 @@
-import type { NodeId, Transport } from "@coterie/host";
+import type { NodeId, Transport } from "@coterie/ports";
 import type { Change } from "../../core/membership/effects.ts";
 import { isInService, type MemberList } from "../../core/membership/member-list.ts";
 import type { MemberRecord } from "../../gen/membership.ts";

@@ -1,4 +1,4 @@
-import type { Channel, NodeId, Transport } from "@coterie/host";
+import type { Channel, NodeId, Transport } from "@coterie/ports";
 import { bulkBytes, isBulk } from "../../core/membership/record-sync.ts";
 import { eventBytes } from "../../core/membership/user-events.ts";
 import { Message } from "../../gen/membership.ts";

@@ -1,4 +1,4 @@
-import type { Metric, MetricsDescription } from "@coterie/host";
+import type { Metric, MetricsDescription } from "@coterie/node-kit";
 
 export const membersMetric: Metric = {
   name: "members",

@@ -1,5 +1,5 @@
 import type { Placement } from "@coterie/hashing";
-import type { NodeId, Wait } from "@coterie/host";
+import type { NodeId, Wait } from "@coterie/ports";
 import type { Answer, QueryOptions } from "./queries.ts";
 
 /** A member as the application sees it. */

@@ -1,6 +1,7 @@
 import type { Placement } from "@coterie/hashing";
-import type { NodeId } from "@coterie/host";
-import { chooseOptions, guarded, type OptionTable, refuseAsync, syncResult } from "@coterie/node-kit";
+import { guarded } from "@coterie/node-kit";
+import { chooseOptions, type OptionTable, refuseAsync, syncResult } from "@coterie/options";
+import type { NodeId } from "@coterie/ports";
 import { OptionError } from "../../errors.ts";
 import type { FollowOptions, Member } from "./membership.ts";
 

@@ -1,4 +1,4 @@
-import type { Clock, NodeId, Wait } from "@coterie/host";
+import type { Clock, NodeId, Wait } from "@coterie/ports";
 import { AsyncQueue } from "./async-queue.ts";
 
 /** `timeoutMs` is how long to collect answers. By default it grows with the size of the cluster and with its round trips. */

@@ -1,5 +1,5 @@
-import type { Cancel, Host } from "@coterie/host";
-import { errorText } from "@coterie/node-kit";
+import { errorText, type Host } from "@coterie/node-kit";
+import type { Cancel } from "@coterie/ports";
 import { type AtomicFile, isDamage, openAtomicFile } from "@coterie/storage";
 import { isInService, type Member } from "../../core/membership/member-list.ts";
 import { AddressBook as Stored } from "../../gen/membership.ts";

@@ -1,7 +1,7 @@
 import { lookup } from "node:dns/promises";
 import { readFile } from "node:fs/promises";
 import { isIPv6 } from "node:net";
-import { decodeTextFile, splitList } from "@coterie/node-kit";
+import { decodeTextFile, splitList } from "@coterie/options";
 import { patterns } from "./seed-patterns.ts";
 
 /** Returns the current addresses of a seed. `warn` is called for each entry of a file that cannot be used. Throws DNS and disk errors. */

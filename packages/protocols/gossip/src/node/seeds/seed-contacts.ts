@@ -1,5 +1,5 @@
-import type { Host, NodeId } from "@coterie/host";
-import { Patience } from "@coterie/node-kit";
+import { type Host, Patience } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import { needsLookup } from "./seed-patterns.ts";
 
 /** How many seeds a new member searches, and how many nodes behind a DNS name or a file. */

@@ -1,13 +1,5 @@
-import {
-  type Closable,
-  type Host,
-  type NodeId,
-  type Transport,
-  type Wait,
-  withHost,
-  withTransport,
-} from "@coterie/host";
-import { guarded, requireHost } from "@coterie/node-kit";
+import { type Closable, guarded, type Host, requireHost, withHost, withTransport } from "@coterie/node-kit";
+import type { NodeId, Transport, Wait } from "@coterie/ports";
 import { addressesOfSeed } from "#node/node/seeds/seed-addresses";
 import { needsLookup } from "./seed-patterns.ts";
 

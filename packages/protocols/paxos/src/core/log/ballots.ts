@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import type { Members } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 
 // A log numbers its leaders by terms. Here a term encodes a ballot. Terms are ordered by the ballot's number, then by priority,
 // then by node, and two members of a configuration never begin the same ballot:

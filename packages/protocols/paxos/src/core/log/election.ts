@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import { votersExcept } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 import { becomeFollower, countVotes, leaderIsAlive, mayCampaign } from "@coterie/replication";
 import type { Polled } from "../../gen/paxos.ts";
 import { prepare } from "./prepare.ts";

@@ -1,5 +1,6 @@
-import type { NodeId, Random } from "@coterie/host";
 import type { Entry, FetchEffect, RecoveredLog, SnapshotMeta, SnapshotOrigin } from "@coterie/log-engine";
+import type { Random } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import {
   checkLeaderOptions,
   hasVotedFor,

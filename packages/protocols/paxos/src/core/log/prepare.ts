@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import { EntryKind, votersExcept } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 import {
   appendMissing,
   becomeFollower,

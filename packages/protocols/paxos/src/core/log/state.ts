@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import { LogReader, type Members } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 import { MemberState } from "@coterie/replication";
 import type { Message } from "../../gen/paxos.ts";
 

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import { type Ballot, isBefore, sameBallot } from "../ballot.ts";
 import type { Quorums } from "../quorums.ts";
 import type { Accepted } from "./acceptor.ts";

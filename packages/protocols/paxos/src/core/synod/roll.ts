@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { Seat, Standing } from "../../gen/synod.ts";
 import type { Quorums } from "../quorums.ts";
 import { asksAll, charterOf, lists } from "./seat.ts";

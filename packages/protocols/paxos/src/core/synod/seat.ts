@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { Seat } from "../../gen/synod.ts";
 
 /** A charter is the text of the acceptors' marks, in the order of their ids. */

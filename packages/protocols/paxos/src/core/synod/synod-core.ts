@@ -1,4 +1,5 @@
-import type { Core, Effect, NodeId, Random } from "@coterie/host";
+import type { Core, Effect, Random } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { Proposal, Seat, Standing, SynodMessage, SynodRecord } from "../../gen/synod.ts";
 import { type Ballot, ballotAfter, isBefore, later, noBallot } from "../ballot.ts";
 import type { Quorums } from "../quorums.ts";

@@ -1,4 +1,4 @@
-import { nearest } from "@coterie/node-kit";
+import { nearest } from "@coterie/options";
 import type { Fields } from "../fields.ts";
 
 /** The fields of each list of a definitions file. */

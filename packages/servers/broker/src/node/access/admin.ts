@@ -1,4 +1,5 @@
-import type { Random, Wait } from "@coterie/host";
+import type { Random } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
 import { configuredTags, everything } from "../../core/access/access.ts";
 import { connectionId } from "../../core/access/details.ts";
 import type { Change, Parameter, Permission, Policy, TopicPermission } from "../../core/access/records.ts";

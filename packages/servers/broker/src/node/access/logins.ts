@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import type { Socket } from "node:net";
-import type { Clock, Wait } from "@coterie/host";
+import type { Clock, Wait } from "@coterie/ports";
 import type { AmqpError } from "../../amqp/codes.ts";
 import { type Arguments, methodBytes } from "../../amqp/methods.ts";
 import { configuredTags } from "../../core/access/access.ts";

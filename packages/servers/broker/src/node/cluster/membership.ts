@@ -1,8 +1,8 @@
-import type { Cancel, Host, NodeId, Wait } from "@coterie/host";
 import { type Consensus, MembersChangeError } from "@coterie/log-engine";
-import { Deadline } from "@coterie/node-kit";
-import { nodeCall, openCalls } from "@coterie/service-kit/internal/node";
+import { Deadline, type Host } from "@coterie/node-kit";
+import type { Cancel, NodeId, Wait } from "@coterie/ports";
 import { changeMembers, VoteKeeper } from "@coterie/service-kit/internal";
+import { nodeCall, openCalls } from "@coterie/service-kit/internal/node";
 import type { BrokerOptions } from "../../options.ts";
 
 /** A node that should vote and does not. */

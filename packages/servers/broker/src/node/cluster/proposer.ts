@@ -1,5 +1,5 @@
-import { type Host, nextOpening, type Opening, type Random, StoppedError, sleep } from "@coterie/host";
 import { costOfCall, SendWindow } from "@coterie/log-engine/internal";
+import { type Host, nextOpening, type Opening, type Random, StoppedError, sleep } from "@coterie/node-kit";
 import { Batcher, takeFitting } from "@coterie/service-kit/internal";
 import { type Entry, type Operation, operationBytes, rulesEntry } from "../../core/entries.ts";
 import type { BrokerMachine } from "../../core/machine.ts";

@@ -1,5 +1,5 @@
-import type { Clock } from "@coterie/host";
 import { endsWithin } from "@coterie/node-kit";
+import type { Clock } from "@coterie/ports";
 import { AmqpError } from "../../amqp/codes.ts";
 import type { ClientConnection } from "./client-connection.ts";
 

@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import type { Cancel, Clock } from "@coterie/host";
+import type { Cancel, Clock } from "@coterie/ports";
 
 /** How often the system asks for a client whose heartbeats cannot be heard. */
 const probeMs = 30_000;

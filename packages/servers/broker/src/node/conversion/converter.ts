@@ -1,4 +1,5 @@
-import { type Chosen, isBytes, isError, syncResult } from "@coterie/node-kit";
+import { isBytes, isError } from "@coterie/node-kit";
+import { type Chosen, syncResult } from "@coterie/options";
 import { AmqpError } from "../../amqp/codes.ts";
 import { readMethod } from "../../amqp/methods.ts";
 import { type Properties, readProperties } from "../../amqp/properties.ts";

@@ -1,5 +1,5 @@
 import { brotliDecompressSync, gunzipSync, inflateSync } from "node:zlib";
-import { parseExactJson } from "@coterie/node-kit";
+import { parseExactJson } from "@coterie/options";
 import { decodeParameters } from "@coterie/service-kit/internal/http-api";
 
 /** Converts between a format and plain JavaScript values. Two formats are converted into each other through these values. */

@@ -1,5 +1,5 @@
 import { crc32 } from "node:zlib";
-import type { Host } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
 import type { Reader } from "../../amqp/reader.ts";
 import type { Writer } from "../../amqp/writer.ts";
 import { type DurableOverflow, defaultSegmentBytes, type Segment } from "../../core/storage/overflow.ts";

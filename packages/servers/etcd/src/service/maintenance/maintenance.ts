@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { crc32 } from "node:zlib";
-import { sleep } from "@coterie/host";
+import { sleep } from "@coterie/node-kit";
 import type { Page } from "@coterie/store/internal/face";
 import type { Calls } from "../../calls.ts";
 import * as errors from "../../etcd-errors.ts";

@@ -1,4 +1,4 @@
-import type { Cancel } from "@coterie/host";
+import type { Cancel } from "@coterie/ports";
 import type { Position, Version } from "@coterie/store/internal/face";
 import * as wire from "../../gen/etcd.ts";
 import { keyValue } from "../kv/operations.ts";

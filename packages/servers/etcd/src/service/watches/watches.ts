@@ -1,4 +1,4 @@
-import { sleep } from "@coterie/host";
+import { sleep } from "@coterie/node-kit";
 import { CompactedError } from "@coterie/store";
 import type { Calls, RequestStream } from "../../calls.ts";
 import { EtcdError } from "../../errors.ts";

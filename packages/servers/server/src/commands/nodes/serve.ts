@@ -4,8 +4,9 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { createServer as createSecureServer } from "node:https";
 import { AccessDeniedError, type ClusterHandle, type Logger, openCluster } from "@coterie/cluster";
 import { type Access, createConsole } from "@coterie/console";
-import { allowingForLinks, errorText, plainValue } from "@coterie/node-kit";
+import { allowingForLinks, errorText, systemClock } from "@coterie/node-kit";
 import { declineUpgrade, isLocalRequest, isLoopback } from "@coterie/node-kit/web-server";
+import { plainValue } from "@coterie/options";
 import {
   addProcessMetrics,
   fromLoopbackPort,
@@ -19,7 +20,6 @@ import {
   readTlsFiles,
   surviveReloadSignal,
 } from "@coterie/service-kit/internal/node";
-import { systemClock } from "@coterie/transport";
 import { gatewayPath } from "../../client/http.ts";
 import { parseEndpoint } from "../../endpoint.ts";
 import { SettingsError } from "../../errors.ts";

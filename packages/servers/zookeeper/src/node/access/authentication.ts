@@ -1,5 +1,5 @@
 import { createHash, randomBytes } from "node:crypto";
-import type { Chosen } from "@coterie/node-kit";
+import type { Chosen } from "@coterie/options";
 import { type Identity, superUser } from "../../core/acl.ts";
 import type { ZooKeeperOptions } from "../../options.ts";
 import { challenge, verifyResponse } from "./digest-md5.ts";

@@ -1,5 +1,4 @@
-import { systemClock } from "@coterie/host";
-import { errorText } from "@coterie/node-kit";
+import { errorText, systemClock } from "@coterie/node-kit";
 import { RefusedError, UnreachableError } from "./bucket.ts";
 
 /** Credentials for S3, as the providers of the AWS SDK return them. */

@@ -14,7 +14,7 @@ import {
 } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
-import { systemClock } from "@coterie/host";
+import { systemClock } from "@coterie/node-kit";
 import { type Bucket, RefusedError } from "./bucket.ts";
 import { nearestExisting } from "./folder-checks.ts";
 

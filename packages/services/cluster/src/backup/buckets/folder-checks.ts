@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { realpath, stat, statfs } from "node:fs/promises";
 import { dirname, isAbsolute, join, resolve } from "node:path";
-import { parseSwitch, warnOfSetting } from "@coterie/node-kit";
+import { parseSwitch, warnOfSetting } from "@coterie/options";
 import { ClusterOptionError } from "../../errors.ts";
 import { buildOutputAround } from "../../settings/paths.ts";
 import { folders } from "../format/layout.ts";

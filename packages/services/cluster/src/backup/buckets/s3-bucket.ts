@@ -1,5 +1,5 @@
 import { createHash, getFips } from "node:crypto";
-import { sleep, systemClock } from "@coterie/host";
+import { sleep, systemClock } from "@coterie/node-kit";
 import { type Bucket, RefusedError, UnreachableError } from "./bucket.ts";
 import type { Credentials } from "./credentials.ts";
 

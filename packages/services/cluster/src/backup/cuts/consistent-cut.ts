@@ -1,9 +1,9 @@
-import type { Host, NodeId } from "@coterie/host";
 import type { StateCopy } from "@coterie/log-engine";
-import { allowingForLinks, type Deadline } from "@coterie/node-kit";
+import { allowingForLinks, type Deadline, type Host } from "@coterie/node-kit";
+import type { Rpc } from "@coterie/node-kit/rpc";
+import type { NodeId } from "@coterie/ports";
 import type { RaftGroupsHandle } from "@coterie/raft";
 import { confirmLeader, type OpenGroups, report } from "@coterie/service-kit/internal/node";
-import type { Rpc } from "@coterie/transport";
 import { recordGroup } from "../../peers/groups.ts";
 import { moveLeader } from "../../peers/move-leader.ts";
 

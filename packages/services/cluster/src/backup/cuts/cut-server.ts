@@ -1,12 +1,13 @@
 // A leader's part in the backup of a cluster in which no node holds all groups. See distributed-cut.ts for the other part.
-import type { Cancel, Host } from "@coterie/host";
+
 import type { Entry, Pause, StateCopy } from "@coterie/log-engine";
-import { Deadline } from "@coterie/node-kit";
+import { bytesCodec, Deadline, type Host } from "@coterie/node-kit";
+import type { Method, Rpc } from "@coterie/node-kit/rpc";
+import type { Cancel, Codec } from "@coterie/ports";
 import type { RaftGroupsHandle } from "@coterie/raft";
 import { committedLogOf, holdProposals } from "@coterie/replication";
 import { type Group, nodeCall, type OpenGroups } from "@coterie/service-kit/internal/node";
 import { values } from "@coterie/state-machine";
-import { bytesCodec, type Codec, type Method, type Rpc } from "@coterie/transport";
 import { discard } from "./consistent-cut.ts";
 import { endOfRenewals } from "./renewals.ts";
 

@@ -1,8 +1,8 @@
 import type { Membership } from "@coterie/gossip";
-import type { Cancel, Host, NodeId } from "@coterie/host";
 import type { CommittedLog, StateCopy } from "@coterie/log-engine";
-import { allowingForLinks, type Deadline, errorText } from "@coterie/node-kit";
-import type { Rpc } from "@coterie/transport";
+import { allowingForLinks, type Deadline, errorText, type Host } from "@coterie/node-kit";
+import type { Rpc } from "@coterie/node-kit/rpc";
+import type { Cancel, NodeId } from "@coterie/ports";
 import { ClusterBackupError } from "../../errors.ts";
 import type { Copies } from "./consistent-cut.ts";
 import {

@@ -1,7 +1,7 @@
 import type { DocumentServer, ExportedDocument } from "@coterie/crdt-sync";
-import { type Clock, StoppedError } from "@coterie/host";
 import { inTurns } from "@coterie/log-engine";
-import { type Deadline, errorText } from "@coterie/node-kit";
+import { type Deadline, errorText, StoppedError } from "@coterie/node-kit";
+import type { Clock } from "@coterie/ports";
 import { countsOf, groupsOf, type ShardCounts } from "../../core/shard-nodes.ts";
 import type { TokenTable } from "../../core/token-table.ts";
 import type { VersionKeeper } from "../../node/versions/version-keeper.ts";

@@ -1,4 +1,4 @@
-import type { Clock } from "@coterie/host";
+import type { Clock } from "@coterie/ports";
 import { ClusterBackupError } from "../../errors.ts";
 import { isFence } from "../../legacy/backup-fence.ts";
 import type { Bucket } from "../buckets/bucket.ts";

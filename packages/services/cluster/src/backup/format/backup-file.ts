@@ -1,6 +1,7 @@
 import { createHash, type Hash } from "node:crypto";
-import { canRead, type DataFormat } from "@coterie/host/internal";
+import { canRead } from "@coterie/host/internal";
 import type { StateCopy } from "@coterie/log-engine";
+import type { DataFormat } from "@coterie/node-kit/internal";
 import { SnapshotFormatError, SnapshotReader } from "@coterie/state-machine";
 import type { ShardCounts } from "../../core/shard-nodes.ts";
 import type { TokenTable } from "../../core/token-table.ts";

@@ -1,6 +1,6 @@
 import { brotliCompressSync, brotliDecompressSync, constants } from "node:zlib";
-import type { Clock } from "@coterie/host";
 import { inTurns } from "@coterie/log-engine";
+import type { Clock } from "@coterie/ports";
 
 /*
  * Compressed data is a series of blocks. A block has a length (32 bits, little endian) and that many bytes of Brotli. A block takes

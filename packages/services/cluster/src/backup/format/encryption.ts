@@ -1,5 +1,5 @@
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from "node:crypto";
-import { plainValue, unquote } from "@coterie/node-kit";
+import { plainValue, unquote } from "@coterie/options";
 import { ClusterBackupError } from "../../errors.ts";
 import { newerBackup } from "./backup-file.ts";
 

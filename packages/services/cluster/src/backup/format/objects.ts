@@ -1,5 +1,5 @@
-import { type Clock, sleep, TimeoutError } from "@coterie/host";
-import { Deadline, errorText } from "@coterie/node-kit";
+import { Deadline, errorText, sleep, TimeoutError } from "@coterie/node-kit";
+import type { Clock } from "@coterie/ports";
 import { ClusterBackupError } from "../../errors.ts";
 import { type Bucket, RefusedError, UnreachableError } from "../buckets/bucket.ts";
 import { compress, decompress } from "./compression.ts";

@@ -1,5 +1,5 @@
 // Only their numbers order the segments. This file relates that order to a wall clock that may be wrong.
-import type { Clock } from "@coterie/host";
+import type { Clock } from "@coterie/ports";
 import type { ClockJump, SegmentHeader } from "./layout.ts";
 
 /** Clocks that differ by less count as equal. */

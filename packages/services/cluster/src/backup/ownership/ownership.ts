@@ -1,4 +1,4 @@
-import { sleep } from "@coterie/host";
+import { sleep } from "@coterie/node-kit";
 import type { ClusterRecord } from "../../core/record.ts";
 import { ClusterBackupError } from "../../errors.ts";
 import { addFence, hasFence, isOf1x } from "../../legacy/backup-fence.ts";

@@ -1,5 +1,6 @@
 // Finds out whether a backup's writer has stopped, so that another cluster may replace it.
-import { type Clock, sleep } from "@coterie/host";
+import { sleep } from "@coterie/node-kit";
+import type { Clock } from "@coterie/ports";
 import { ClusterBackupError } from "../../errors.ts";
 import { type Archive, BucketError } from "../format/archive.ts";
 import { Branch, openRecent } from "../format/branches.ts";

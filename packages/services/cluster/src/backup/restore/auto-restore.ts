@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
-import type { Clock } from "@coterie/host";
-import { plainValue } from "@coterie/node-kit";
+import { plainValue } from "@coterie/options";
+import type { Clock } from "@coterie/ports";
 import { ClusterBackupError, ClusterOptionError } from "../../errors.ts";
 import { FolderBucket } from "../buckets/folder-bucket.ts";
 import { Archive } from "../format/archive.ts";

@@ -1,5 +1,5 @@
 // Chooses what a restore reads.
-import type { Clock } from "@coterie/host";
+import type { Clock } from "@coterie/ports";
 import type { TokenTable } from "../../core/token-table.ts";
 import { ClusterBackupError } from "../../errors.ts";
 import { type Archive, foreignSegment } from "../format/archive.ts";

@@ -4,8 +4,8 @@ import {
   type ExportedDocument,
   serveDocuments,
 } from "@coterie/crdt-sync";
-import type { Host } from "@coterie/host";
 import { inTurns } from "@coterie/log-engine";
+import type { Host } from "@coterie/node-kit";
 import { pauseObjects, resumeAdvice } from "@coterie/objects/internal";
 import { QueueElsewhereError, type Queues } from "@coterie/queue";
 import type { RaftGroupsHandle } from "@coterie/raft";

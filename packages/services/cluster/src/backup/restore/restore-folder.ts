@@ -1,4 +1,5 @@
-import { type AtomicFile, type Disk, openAtomicFile } from "@coterie/storage";
+import type { Disk } from "@coterie/ports";
+import { type AtomicFile, openAtomicFile } from "@coterie/storage";
 import type { TokenTable } from "../../core/token-table.ts";
 
 export const restoreFolder = "cluster/restore";

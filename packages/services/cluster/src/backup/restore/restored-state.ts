@@ -1,10 +1,10 @@
 import { dirname } from "node:path";
-import { realStateDisk } from "@coterie/service-kit/internal/disk";
-import { type Host, sleep } from "@coterie/host";
 import { type Entry, EntryKind, inTurns, logStart, type Position, type StateCopy } from "@coterie/log-engine";
 import { inPieces } from "@coterie/log-engine/internal";
+import { type Host, sleep } from "@coterie/node-kit";
 import type { RaftGroupsHandle } from "@coterie/raft";
 import { fillLog } from "@coterie/replication";
+import { realStateDisk } from "@coterie/service-kit/internal/disk";
 import { Replica } from "@coterie/state-machine";
 import { isDamage, openSnapshots, type SnapshotStore } from "@coterie/storage";
 import { ClusterBackupError } from "../../errors.ts";

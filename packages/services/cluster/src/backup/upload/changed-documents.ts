@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import type { DocumentServer, ExportedDocument } from "@coterie/crdt-sync";
-import type { Clock } from "@coterie/host";
 import { errorText } from "@coterie/node-kit";
+import type { Clock } from "@coterie/ports";
 import { objectBytes } from "../format/archive.ts";
 
 /** How long documents may delay a segment. */

@@ -1,9 +1,9 @@
-import { type Cancel, sleep } from "@coterie/host";
 import { nextInstant } from "@coterie/log-engine";
-import { Deadline, endsWithin, errorText } from "@coterie/node-kit";
+import { Deadline, endsWithin, errorText, sleep } from "@coterie/node-kit";
+import type { Method } from "@coterie/node-kit/rpc";
+import type { Cancel } from "@coterie/ports";
 import { committedLogOf } from "@coterie/replication";
 import { nodeCall } from "@coterie/service-kit/internal/node";
-import type { Method } from "@coterie/transport";
 import type { BackupStatus } from "../../cluster.ts";
 import { ClusterBackupError } from "../../errors.ts";
 import { recordGroup } from "../../peers/groups.ts";

@@ -1,4 +1,4 @@
-import type { Clock, NodeId } from "@coterie/host";
+import type { Clock, NodeId } from "@coterie/ports";
 import type { Archive } from "../format/archive.ts";
 import type { Place } from "../format/layout.ts";
 import { isDamage } from "../format/objects.ts";

@@ -1,6 +1,7 @@
 import type { DocumentServer } from "@coterie/crdt-sync";
 import type { Membership } from "@coterie/gossip";
-import type { Host, Wait } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
 import type { ClusterRecord, RecordLog } from "../../core/record.ts";
 import type { VersionKeeper } from "../../node/versions/version-keeper.ts";
 import type { CutParts } from "../cuts/consistent-cut.ts";

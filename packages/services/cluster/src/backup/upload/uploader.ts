@@ -1,5 +1,5 @@
-import { publicMarkOf } from "@coterie/service-kit/internal/remote";
 import { allowingForLinks, Deadline } from "@coterie/node-kit";
+import { publicMarkOf } from "@coterie/service-kit/internal/remote";
 import type { ClusterRecord } from "../../core/record.ts";
 import { countsOf, groupsOf } from "../../core/shard-nodes.ts";
 import { isOf1x } from "../../legacy/backup-fence.ts";

@@ -1,7 +1,8 @@
 import { createHash } from "node:crypto";
-import type { Access } from "@coterie/service-kit/internal/gateway";
-import type { Wait } from "@coterie/host";
+import type { Wait } from "@coterie/ports";
 import type { ChildOutcome, LifeState, MessageLife, PutOptions, Queues } from "@coterie/queue";
+import { continuing, isReservedQueue, traceIdIn } from "@coterie/service-kit/internal";
+import type { Access } from "@coterie/service-kit/internal/gateway";
 import {
   type ApiAnswer,
   type ApiRequest,
@@ -9,7 +10,6 @@ import {
   Problem,
   wholeNumber,
 } from "@coterie/service-kit/internal/http-api";
-import { continuing, isReservedQueue, traceIdIn } from "@coterie/service-kit/internal";
 import type { ClusterHandle } from "../../cluster.ts";
 import { jobOfReceipt, outcomeInReceipt } from "../../legacy/http-receipts.ts";
 import { addingService } from "../../tokens/token-scopes.ts";

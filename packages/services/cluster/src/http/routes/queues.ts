@@ -1,6 +1,7 @@
-import type { Access } from "@coterie/service-kit/internal/gateway";
-import type { Wait } from "@coterie/host";
+import type { Wait } from "@coterie/ports";
 import type { Queue, QueueOptions } from "@coterie/queue";
+import { demandRemovable, isReservedQueue } from "@coterie/service-kit/internal";
+import type { Access } from "@coterie/service-kit/internal/gateway";
 import {
   type ApiAnswer,
   type ApiRequest,
@@ -10,7 +11,6 @@ import {
   type Routes,
   wholeNumber,
 } from "@coterie/service-kit/internal/http-api";
-import { demandRemovable, isReservedQueue } from "@coterie/service-kit/internal";
 import type { ClusterHandle } from "../../cluster.ts";
 import { listedQueues } from "./listed-queues.ts";
 import { jsonBody, malformed, numberOf, plain } from "./values.ts";

@@ -1,5 +1,5 @@
-import type { Access } from "@coterie/service-kit/internal/gateway";
 import { defaultPrefix } from "@coterie/objects/internal/remote";
+import type { Access } from "@coterie/service-kit/internal/gateway";
 import { type ApiAnswer, type ApiRequest, json, type Routes } from "@coterie/service-kit/internal/http-api";
 import type { ClusterHandle } from "../../cluster.ts";
 import type { Inspector } from "../../inspector.ts";

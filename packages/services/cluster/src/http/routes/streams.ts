@@ -1,7 +1,7 @@
 import { addAbortListener } from "node:events";
-import type { Clock } from "@coterie/host";
-import type { ApiAnswer, ApiRequest } from "@coterie/service-kit/internal/http-api";
+import type { Clock } from "@coterie/ports";
 import { endMessage, keepAliveMs, type OutputStream } from "@coterie/service-kit/internal";
+import type { ApiAnswer, ApiRequest } from "@coterie/service-kit/internal/http-api";
 import { nextPartHeader } from "../exchange.ts";
 import { plain } from "./values.ts";
 

@@ -1,11 +1,11 @@
 import { addAbortListener } from "node:events";
-import type { Access } from "@coterie/service-kit/internal/gateway";
-import type { Wait } from "@coterie/host";
 import { Deadline } from "@coterie/node-kit";
 import type { Objects } from "@coterie/objects";
 import { type Inspection, namedWorkflows, resultOf, streamOf } from "@coterie/objects/internal/remote";
-import { type ApiAnswer, type ApiRequest, json, Problem } from "@coterie/service-kit/internal/http-api";
+import type { Wait } from "@coterie/ports";
 import { continuing } from "@coterie/service-kit/internal";
+import type { Access } from "@coterie/service-kit/internal/gateway";
+import { type ApiAnswer, type ApiRequest, json, Problem } from "@coterie/service-kit/internal/http-api";
 import type { StoreNode } from "@coterie/store/internal";
 import type { ClusterHandle } from "../../cluster.ts";
 import { nextPartHeader, requestIdHeader } from "../exchange.ts";

@@ -1,5 +1,5 @@
-import type { Host, NodeId } from "@coterie/host";
-import { sleepUntil } from "@coterie/node-kit";
+import { type Host, sleepUntil } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { OpenGroups } from "@coterie/service-kit/internal/node";
 import { recordGroup } from "../../peers/groups.ts";
 import { type AskingParts, askAll, askEveryMs, searchMs } from "./first-start.ts";

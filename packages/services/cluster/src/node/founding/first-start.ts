@@ -1,8 +1,8 @@
 import type { Membership } from "@coterie/gossip";
-import { type Host, type NodeId, TimeoutError } from "@coterie/host";
-import { endsWithin, sleepUntil } from "@coterie/node-kit";
+import { endsWithin, type Host, sleepUntil, TimeoutError } from "@coterie/node-kit";
+import type { Method, Rpc } from "@coterie/node-kit/rpc";
+import type { NodeId } from "@coterie/ports";
 import { nodeCall } from "@coterie/service-kit/internal/node";
-import type { Method, Rpc } from "@coterie/transport";
 import { type FirstStep, firstStep, type Introduction, versionOfFounders } from "../../core/founding.ts";
 import type { RecordLog } from "../../core/record.ts";
 import type { QuotaKeeper } from "../quota/quota-keeper.ts";

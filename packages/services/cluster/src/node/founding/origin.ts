@@ -1,5 +1,5 @@
-import type { Health, Host, NodeId } from "@coterie/host";
-import { reportRepair } from "@coterie/node-kit";
+import { type Health, type Host, reportRepair } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import { diskRoomOf, type MirroredFile, openMirroredFile } from "@coterie/storage";
 import type { BackupRights } from "../../backup/ownership/policy.ts";
 import type { ShardCounts } from "../../core/shard-nodes.ts";

@@ -1,6 +1,6 @@
 import { addressesOfSeed } from "@coterie/gossip";
-import type { Host, NodeId } from "@coterie/host";
-import { endsWithin } from "@coterie/node-kit";
+import { endsWithin, type Host } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 
 /** The addresses that a node's seeds give at one moment. */
 export interface SeedAddresses {

@@ -1,7 +1,7 @@
 import type { Membership } from "@coterie/gossip";
-import { type Channel, type Host, type LogFields, withoutContext } from "@coterie/host";
-import { errorText, type Log } from "@coterie/node-kit";
-import { jsonCodec } from "@coterie/transport";
+import { errorText, type Host, type Log, type LogFields, withoutContext } from "@coterie/node-kit";
+import { jsonCodec } from "@coterie/node-kit/wire";
+import type { Channel } from "@coterie/ports";
 import type { Decision, DecisionLine } from "../../cluster.ts";
 import type { Change } from "../../core/next-change.ts";
 

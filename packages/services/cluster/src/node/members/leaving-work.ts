@@ -1,8 +1,8 @@
 import type { Membership } from "@coterie/gossip";
-import { type Host, type NodeId, sleep } from "@coterie/host";
-import { allowingForLinks } from "@coterie/node-kit";
+import { allowingForLinks, type Host, sleep } from "@coterie/node-kit";
+import type { Method, Rpc } from "@coterie/node-kit/rpc";
+import type { NodeId } from "@coterie/ports";
 import { nodeCall } from "@coterie/service-kit/internal/node";
-import type { Method, Rpc } from "@coterie/transport";
 import { isUp, processOf } from "../../peers/metadata.ts";
 
 /** Tells a process that its removal is committed. Returns whether its work still runs. */

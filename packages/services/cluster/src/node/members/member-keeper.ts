@@ -1,10 +1,10 @@
 import type { Membership } from "@coterie/gossip";
-import { type Cancel, type Channel, type Host, type NodeId, StoppedError } from "@coterie/host";
 import { nextInstant } from "@coterie/log-engine";
-import { errorText } from "@coterie/node-kit";
-import type { Group, OpenGroups } from "@coterie/service-kit/internal/node";
+import { errorText, type Host, StoppedError } from "@coterie/node-kit";
+import { jsonCodec } from "@coterie/node-kit/wire";
+import type { Cancel, Channel, NodeId } from "@coterie/ports";
 import { Reconciler } from "@coterie/service-kit/internal";
-import { jsonCodec } from "@coterie/transport";
+import type { Group, OpenGroups } from "@coterie/service-kit/internal/node";
 import type { Decision } from "../../cluster.ts";
 import { type Change, type KnownNode, nextChange, type VoterSettings } from "../../core/next-change.ts";
 import type { Release } from "../../core/release.ts";

@@ -1,5 +1,6 @@
 import type { Membership } from "@coterie/gossip";
-import type { Host, NodeId } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { ClusterMember, ClusterStatus, ZoneStatus } from "../../cluster.ts";
 import type { GroupMembers } from "../../core/next-change.ts";
 import { needsZone } from "../../core/zones.ts";

@@ -1,8 +1,9 @@
 import type { Membership } from "@coterie/gossip";
-import type { Host, NodeId } from "@coterie/host";
-import type { Chosen, Deadline } from "@coterie/node-kit";
+import type { Deadline, Host } from "@coterie/node-kit";
+import type { Rpc } from "@coterie/node-kit/rpc";
+import type { Chosen } from "@coterie/options";
+import type { NodeId } from "@coterie/ports";
 import { collectReports, type OpenGroups } from "@coterie/service-kit/internal/node";
-import type { Rpc } from "@coterie/transport";
 import { oddUpTo } from "../../core/next-change.ts";
 import type { VotingOptions } from "../../options.ts";
 import { awaitsVote } from "../../peers/groups.ts";

@@ -1,5 +1,5 @@
-import { type NodeId, TimeoutError } from "@coterie/host";
-import { allowingForLinks, type Deadline } from "@coterie/node-kit";
+import { allowingForLinks, type Deadline, TimeoutError } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { Group } from "@coterie/service-kit/internal/node";
 import type { ClusterHandle } from "../../cluster.ts";
 import type { ClusterRecord, RecordLog } from "../../core/record.ts";

@@ -1,6 +1,7 @@
 import type { Member, Membership } from "@coterie/gossip";
-import type { Cancel, Host, NodeId, Wait } from "@coterie/host";
 import { nextInstant } from "@coterie/log-engine";
+import type { Host } from "@coterie/node-kit";
+import type { Cancel, NodeId, Wait } from "@coterie/ports";
 import type { Group, GroupStatus } from "@coterie/service-kit/internal/node";
 import type { Store } from "@coterie/store";
 import { placeReplicas, type ShardView, shardNames, shardsOf } from "@coterie/store/internal/face";

@@ -1,4 +1,4 @@
-import { type Host, withHost } from "@coterie/host";
+import { type Host, withHost } from "@coterie/node-kit";
 
 /** The host for a cluster's own groups and gossip. The cluster logs the changes of members itself, with their reasons. */
 export function withoutMemberLines(host: Host): Host {

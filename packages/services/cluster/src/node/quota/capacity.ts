@@ -1,6 +1,7 @@
 import { join } from "node:path";
+import type { Host } from "@coterie/node-kit";
+import type { StateDisk } from "@coterie/ports";
 import { realStateDisk } from "@coterie/service-kit/internal/disk";
-import type { Host, StateDisk } from "@coterie/host";
 import { type DiskUse, floorOf, roomOf, type Volume } from "../../core/disk-budget.ts";
 import type { Capacity, LimitedService, Space } from "../../core/quota.ts";
 import { heapSpace } from "../../heap.ts";

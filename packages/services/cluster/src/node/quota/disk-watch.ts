@@ -1,6 +1,6 @@
 import type { Membership } from "@coterie/gossip";
-import type { Cancel, Host } from "@coterie/host";
-import { errorText } from "@coterie/node-kit";
+import { errorText, type Host } from "@coterie/node-kit";
+import type { Cancel } from "@coterie/ports";
 import {
   floorOf,
   type LogBounds,

@@ -1,4 +1,5 @@
-import { type Clock, sleep, type Wait } from "@coterie/host";
+import { sleep } from "@coterie/node-kit";
+import type { Clock, Wait } from "@coterie/ports";
 import type { Store } from "@coterie/store";
 import { type AgedGroup, agedMarks, type HistoryAges, storingAges } from "@coterie/store/internal";
 import { heldGroupsOf, shardsOf } from "@coterie/store/internal/face";

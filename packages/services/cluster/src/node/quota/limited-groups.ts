@@ -1,4 +1,4 @@
-import type { NodeId, Wait } from "@coterie/host";
+import type { NodeId, Wait } from "@coterie/ports";
 import type { QueuesNode } from "@coterie/queue/internal";
 import type { OpenGroups } from "@coterie/service-kit/internal/node";
 import type { Store } from "@coterie/store";

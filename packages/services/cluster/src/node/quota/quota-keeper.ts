@@ -1,6 +1,6 @@
-import type { Cancel, NodeId, Wait } from "@coterie/host";
 import { nextInstant } from "@coterie/log-engine";
 import { errorText } from "@coterie/node-kit";
+import type { Cancel, NodeId, Wait } from "@coterie/ports";
 import type { Queues } from "@coterie/queue";
 import type { QueuesNode } from "@coterie/queue/internal";
 import type { OpenGroups } from "@coterie/service-kit/internal/node";

@@ -1,4 +1,5 @@
-import { type Cancel, type Clock, withoutContext } from "@coterie/host";
+import { withoutContext } from "@coterie/node-kit";
+import type { Cancel, Clock } from "@coterie/ports";
 import type { Group } from "@coterie/service-kit/internal/node";
 import type { RecordLog } from "../../core/record.ts";
 

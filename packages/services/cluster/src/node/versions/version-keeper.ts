@@ -1,19 +1,12 @@
 import type { Membership } from "@coterie/gossip";
-import {
-  type Cancel,
-  Events,
-  type Host,
-  type NodeId,
-  raiseFormat,
-  type Wait,
-  withoutContext,
-} from "@coterie/host";
-import type { DataFormat } from "@coterie/host/internal";
+import { raiseFormat } from "@coterie/host";
 import { MembersBehindError, presumeVersion } from "@coterie/log-engine";
 import { limitVersion } from "@coterie/log-engine/internal";
-import { Deadline, endsWithin, errorText } from "@coterie/node-kit";
+import { Deadline, Events, endsWithin, errorText, type Host, withoutContext } from "@coterie/node-kit";
+import type { DataFormat } from "@coterie/node-kit/internal";
+import type { Method, Rpc } from "@coterie/node-kit/rpc";
+import type { Cancel, NodeId, Wait } from "@coterie/ports";
 import { nodeCall } from "@coterie/service-kit/internal/node";
-import type { Method, Rpc } from "@coterie/transport";
 import type { ClusterVersionStatus } from "../../cluster.ts";
 import { type RecordLog, raising } from "../../core/record.ts";
 import type { Release } from "../../core/release.ts";

@@ -1,4 +1,4 @@
-import { type Random, seededRandom } from "@coterie/host";
+import { type Random, seededRandom } from "@coterie/node-kit";
 
 /** A place in the application at which a fault may begin, such as the end of a handler. */
 export interface Place {

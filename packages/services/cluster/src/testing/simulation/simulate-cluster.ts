@@ -1,5 +1,5 @@
-import { checkMiddleware } from "@coterie/host/internal";
-import { refuseUnknown } from "@coterie/node-kit";
+import { checkMiddleware } from "@coterie/node-kit/internal";
+import { refuseUnknown } from "@coterie/options";
 import type { World } from "@coterie/simulation";
 import { ClusterOptionError } from "../../errors.ts";
 import { demandRealTimers } from "../real.ts";

@@ -1,7 +1,8 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { createMembership } from "@coterie/gossip";
-import { type Cancel, type Host, type Random, seededRandom, withHost } from "@coterie/host";
-import { useMiddleware } from "@coterie/host/internal";
+import { type Host, type Random, seededRandom, withHost } from "@coterie/node-kit";
+import { useMiddleware } from "@coterie/node-kit/internal";
+import type { Cancel } from "@coterie/ports";
 import type { World } from "@coterie/simulation";
 import type { ClusterHandle, WorkProblem } from "../../cluster.ts";
 import { ClusterOptionError } from "../../errors.ts";

@@ -1,8 +1,9 @@
 // A restore loses no write, revives no token and starts no work against the operator's word.
-import { Access } from "@coterie/service-kit/internal/gateway";
-import { acceptSimulated, simulatedLink } from "@coterie/service-kit/internal/testing";
+
 import { defineObject } from "@coterie/objects";
 import { defineWorkflow } from "@coterie/objects/workflows";
+import { Access } from "@coterie/service-kit/internal/gateway";
+import { acceptSimulated, simulatedLink } from "@coterie/service-kit/internal/testing";
 import test from "ava";
 import { openBranches } from "../../../src/backup/format/branches.ts";
 import { latestTokens } from "../../../src/backup/restore/restored-tokens.ts";

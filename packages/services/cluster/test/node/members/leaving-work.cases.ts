@@ -1,5 +1,5 @@
-import { Link } from "@coterie/service-kit/internal/remote";
 import { defineWorkflow } from "@coterie/objects/workflows";
+import { Link } from "@coterie/service-kit/internal/remote";
 import test from "ava";
 import { openClient } from "../../../src/client/connect.ts";
 import { ownNode } from "../../../src/local/own-node.ts";

@@ -1,5 +1,6 @@
 // The next release exists only in this file. It has a cluster version, a format of folders, and a command of its own.
-import { canRead, formatOf } from "@coterie/host/internal";
+import { canRead } from "@coterie/host/internal";
+import { formatOf } from "@coterie/node-kit/internal";
 import test from "ava";
 import { thisRelease } from "../../../src/core/release.ts";
 import { nodeServices, versionOfService } from "../../../src/services/list.ts";

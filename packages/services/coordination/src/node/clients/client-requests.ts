@@ -1,5 +1,5 @@
-import type { Clock, NodeId } from "@coterie/host";
 import type { ClientHandler, Within } from "@coterie/log-engine";
+import type { Clock, NodeId } from "@coterie/ports";
 import { type ByteCodec, values } from "@coterie/state-machine";
 import type { Answer, Command, Query, Question, Result } from "../../core/machine.ts";
 import type { CoordinationLog } from "../../options.ts";

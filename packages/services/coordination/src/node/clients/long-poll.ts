@@ -1,4 +1,4 @@
-import type { Clock } from "@coterie/host";
+import type { Clock } from "@coterie/ports";
 import type { Answer, Question } from "../../core/machine.ts";
 import type { CoordinationLog } from "../../options.ts";
 import { type Observer, Topics } from "./topics.ts";

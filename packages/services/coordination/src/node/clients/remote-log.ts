@@ -1,6 +1,6 @@
-import type { Host, NodeId, Wait } from "@coterie/host";
 import { LogClient, type LogStatus, type ProposeOptions, type ReadOptions } from "@coterie/log-engine";
-import { Deadline } from "@coterie/node-kit";
+import { Deadline, type Host } from "@coterie/node-kit";
+import type { NodeId, Wait } from "@coterie/ports";
 import type { ClientUpdate } from "../../core/client-updates.ts";
 import type { Answer, Command, Listener, Query, Question, Result } from "../../core/machine.ts";
 import { urgencyOf } from "../../core/overload.ts";

@@ -1,4 +1,4 @@
-import type { Clock } from "@coterie/host";
+import type { Clock } from "@coterie/ports";
 import { ChangeWaiter } from "@coterie/service-kit/internal";
 import { changedSince } from "../../core/history.ts";
 import type { Grant } from "../../core/locks.ts";

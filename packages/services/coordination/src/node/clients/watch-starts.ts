@@ -1,4 +1,4 @@
-import type { Clock } from "@coterie/host";
+import type { Clock } from "@coterie/ports";
 import { ChangeWaiter } from "@coterie/service-kit/internal";
 import type { Until } from "./long-poll.ts";
 

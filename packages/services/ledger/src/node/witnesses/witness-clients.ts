@@ -1,4 +1,5 @@
-import { type Clock, withTimeLimit } from "@coterie/node-kit";
+import { withTimeLimit } from "@coterie/node-kit";
+import type { Clock } from "@coterie/ports";
 import { readCount, type SignedCheckpoint } from "../../core/signatures/checkpoint.ts";
 import { readSignature, signatureLine } from "../../core/signatures/note.ts";
 import { witnessRequestText } from "../../core/witnesses/witness-request.ts";

@@ -1,11 +1,6 @@
-import {
-  type Clock,
-  type Closable,
-  chooseOptions,
-  closable,
-  type Disk,
-  systemClock,
-} from "@coterie/node-kit";
+import { type Closable, closable, systemClock } from "@coterie/node-kit";
+import { chooseOptions } from "@coterie/options";
+import type { Clock, Disk } from "@coterie/ports";
 import { type AtomicFile, fileDisk, lockFolder, openAtomicFile } from "@coterie/storage";
 import { sha256 } from "../../core/merkle/hashes.ts";
 import { readCheckpoint } from "../../core/signatures/checkpoint.ts";

@@ -1,5 +1,4 @@
-import { BusyError, TimeoutError } from "@coterie/host";
-import { describeError, type ErrorInfo, rebuildError } from "@coterie/node-kit";
+import { BusyError, describeError, type ErrorInfo, rebuildError, TimeoutError } from "@coterie/node-kit";
 import {
   CallCycleError,
   MethodError,

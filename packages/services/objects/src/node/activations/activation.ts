@@ -1,5 +1,13 @@
-import { type Cancel, StoppedError, TimeoutError, type Waiting, withoutContext } from "@coterie/host";
-import { describeError, endsWithin, messagesOf } from "@coterie/node-kit";
+import {
+  describeError,
+  endsWithin,
+  messagesOf,
+  StoppedError,
+  TimeoutError,
+  type Waiting,
+  withoutContext,
+} from "@coterie/node-kit";
+import type { Cancel } from "@coterie/ports";
 import { StoreLimitError } from "@coterie/store";
 import { isFullError } from "@coterie/store/internal/face";
 import { accessors } from "../../core/accessors.ts";

@@ -1,4 +1,5 @@
-import { type Cancel, StoppedError, Waiting } from "@coterie/host";
+import { StoppedError, Waiting } from "@coterie/node-kit";
+import type { Cancel } from "@coterie/ports";
 import type { Probe, Request, Response, Verdict } from "../../core/calls/messages.ts";
 import { failed } from "../../core/calls/outcome.ts";
 import { type Due, ObjectKeys } from "../../core/keys.ts";

@@ -1,6 +1,5 @@
-import { type StoppedError, withoutContext } from "@coterie/host";
-import { type HandlerCall, runHandler } from "@coterie/host/internal";
-import { describeError, messagesOf } from "@coterie/node-kit";
+import { describeError, messagesOf, type StoppedError, withoutContext } from "@coterie/node-kit";
+import { type HandlerCall, runHandler } from "@coterie/node-kit/internal";
 import type { ObjectKeys } from "../../core/keys.ts";
 import type { ObjectContext } from "../../definition.ts";
 import type { Parts } from "../parts.ts";

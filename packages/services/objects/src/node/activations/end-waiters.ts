@@ -1,4 +1,4 @@
-import type { Cancel, Clock } from "@coterie/host";
+import type { Cancel, Clock } from "@coterie/ports";
 
 /** Shorter than the time after which a caller sends a probe. */
 const holdMsMax = 400;

@@ -1,5 +1,6 @@
-import { StoppedError, TimeoutError, type Wait, withoutContext } from "@coterie/host";
-import { type HandlerCall, runHandler } from "@coterie/host/internal";
+import { StoppedError, TimeoutError, withoutContext } from "@coterie/node-kit";
+import { type HandlerCall, runHandler } from "@coterie/node-kit/internal";
+import type { Wait } from "@coterie/ports";
 import { type Span, validTraceContext } from "@coterie/service-kit/internal";
 import { demandLimit, whole } from "../../call-checks.ts";
 import { accessors } from "../../core/accessors.ts";

@@ -1,4 +1,4 @@
-import { TimeoutError } from "@coterie/host";
+import { TimeoutError } from "@coterie/node-kit";
 import { errorOf, isFailure, type Outcome } from "../../core/calls/outcome.ts";
 import { UnknownMethodError } from "../../errors.ts";
 

@@ -1,6 +1,6 @@
-import { BusyError, type Cancel, StoppedError, TimeoutError, Waiting } from "@coterie/host";
-import { reserveShare } from "@coterie/node-kit";
+import { BusyError, reserveShare, StoppedError, TimeoutError, Waiting } from "@coterie/node-kit";
 import { Sending } from "@coterie/node-kit/rpc";
+import type { Cancel } from "@coterie/ports";
 import { checkCall } from "../../call-checks.ts";
 import type { Effect, InnerFields, Probe, Request, Response } from "../../core/calls/messages.ts";
 import { errorOf, isFailure, type Outcome, resultOf, sequenceOf } from "../../core/calls/outcome.ts";

@@ -1,8 +1,9 @@
 // A method that runs again gets the first results of its calls to other objects, and does not repeat their effects. That is right
 // only if it also repeats the calls that followed, because one of them may have undone an effect. So a run is _behind_ while it owes
 // a call that an earlier run has made, and neither it nor its calls may change anything then.
-import type { Clock } from "@coterie/host";
+
 import { endsWithin } from "@coterie/node-kit";
+import type { Clock } from "@coterie/ports";
 import type { Effect, InnerFields, Request } from "../../core/calls/messages.ts";
 import { errorOf, isFailure, type Outcome } from "../../core/calls/outcome.ts";
 import type { EarlierRuns } from "../../core/calls/recent-ids.ts";

@@ -1,5 +1,7 @@
 import { murmur3 } from "@coterie/hashing";
-import { type Cancel, type Channel, type Host, jsonCodec, type NodeId } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
+import { jsonCodec } from "@coterie/node-kit/wire";
+import type { Cancel, Channel, NodeId } from "@coterie/ports";
 import { ChannelInUseError } from "@coterie/transport";
 import { clientOf, isClient } from "../../core/addresses.ts";
 import { isMessage, isResponse, type Message } from "../../core/calls/messages.ts";

@@ -1,4 +1,5 @@
-import type { Channel, Host, NodeId } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
+import type { Channel, NodeId } from "@coterie/ports";
 import type { SendOptions } from "../wiring.ts";
 
 /** A pong returns on the route of its ping. */

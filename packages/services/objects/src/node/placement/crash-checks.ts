@@ -1,8 +1,7 @@
 // A node whose address refuses connections has probably crashed. That is only a hint, so the node gets a chance to object: its
 // entry in the list of nodes is marked as doubted, and a live node then writes its entry again. An entry that stays marked is
 // removed, as if its lease had ended. A wrong removal costs repeated work but never safety, because commits are conditional.
-import { sleep } from "@coterie/host";
-import { asRunningWork, errorText } from "@coterie/node-kit";
+import { asRunningWork, errorText, sleep } from "@coterie/node-kit";
 import { isClient } from "../../core/addresses.ts";
 import { nodesPrefix } from "../../core/keys.ts";
 import { decodeMember, encodeMember, type Member } from "../../core/placement.ts";

@@ -1,4 +1,4 @@
-import type { Cancel } from "@coterie/host";
+import type { Cancel } from "@coterie/ports";
 import type { ObjectKeys } from "../../core/keys.ts";
 import { holdOf } from "../../core/placement.ts";
 import { InterruptedError, type Runtime } from "../../core/runtime.ts";

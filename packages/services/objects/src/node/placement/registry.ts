@@ -1,5 +1,5 @@
-import { type Cancel, sleep, type Wait, withoutContext } from "@coterie/host";
-import { errorText } from "@coterie/node-kit";
+import { errorText, sleep, withoutContext } from "@coterie/node-kit";
+import type { Cancel, Wait } from "@coterie/ports";
 import { ChangeWaiter } from "@coterie/service-kit/internal";
 import { type Lease, LeaseLostError, StoreLimitError } from "@coterie/store";
 import { isClient } from "../../core/addresses.ts";

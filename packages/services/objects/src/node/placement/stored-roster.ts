@@ -1,5 +1,5 @@
-import type { Wait } from "@coterie/host";
 import { asRunningWork } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
 import type { Page, Store } from "@coterie/store";
 import { nodesPrefix } from "../../core/keys.ts";
 import { encodeMember, type Member } from "../../core/placement.ts";

@@ -1,5 +1,5 @@
-import { BusyError } from "@coterie/host";
 import { CommandTooLargeError } from "@coterie/log-engine";
+import { BusyError } from "@coterie/node-kit";
 import { StoreLimitError } from "@coterie/store";
 import type { Request, Verdict } from "../../core/calls/messages.ts";
 import { failed, isFailure, type Outcome } from "../../core/calls/outcome.ts";

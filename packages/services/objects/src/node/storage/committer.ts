@@ -1,5 +1,5 @@
-import { BusyError, sleep, type Wait } from "@coterie/host";
-import { asRunningWork } from "@coterie/node-kit";
+import { asRunningWork, BusyError, sleep } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
 import { Admission, Batcher, type BatchSize, insist, takeFitting } from "@coterie/service-kit/internal";
 import { asRepeatable, withoutResults } from "@coterie/store/internal/without-results";
 import type { Commit } from "../../core/storage/draft.ts";

@@ -1,4 +1,4 @@
-import { OptionError } from "@coterie/host";
+import { OptionError } from "@coterie/options";
 import { continuing, keyedBy, owning, type TraceContext, untraced } from "@coterie/service-kit/internal";
 import { hooksOf } from "../../core/runtime.ts";
 import type { Objects } from "../../definition.ts";

@@ -1,6 +1,6 @@
 import { setMaxListeners } from "node:events";
-import { type Clock, OptionError } from "@coterie/host";
-import { chooseOptions, refuseUnknown } from "@coterie/node-kit";
+import { chooseOptions, OptionError, refuseUnknown } from "@coterie/options";
+import type { Clock } from "@coterie/ports";
 import { accessors } from "../../core/accessors.ts";
 import { copy } from "../../core/values/json.ts";
 import {

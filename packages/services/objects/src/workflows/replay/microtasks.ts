@@ -1,5 +1,5 @@
 import * as v8 from "node:v8";
-import type { Clock } from "@coterie/host";
+import type { Clock } from "@coterie/ports";
 
 /**
  * Node runs a tick that a microtask has requested once the microtask queue is empty. The timer keeps a virtual clock from

@@ -1,4 +1,5 @@
-import { OptionError, type Wait } from "@coterie/host";
+import { OptionError } from "@coterie/options";
+import type { Wait } from "@coterie/ports";
 import { checkWait } from "../../call-checks.ts";
 import { hooksOf } from "../../core/runtime.ts";
 import type { Definitions, Objects } from "../../definition.ts";

@@ -1,5 +1,6 @@
-import { OptionError, sleep, TimeoutError, type Wait } from "@coterie/host";
-import { withTimeLimit } from "@coterie/node-kit";
+import { sleep, TimeoutError, withTimeLimit } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
+import type { Wait } from "@coterie/ports";
 import { isNamed } from "../../core/error-names.ts";
 import type { Definitions, Objects } from "../../definition.ts";
 import { WorkflowCancelledError, WorkflowFailedError } from "../errors.ts";

@@ -1,5 +1,6 @@
 // The output of steps is stored as broadcasts of their run. The last broadcast of a run that has ended is its status.
-import { OptionError, sleep } from "@coterie/host";
+import { sleep } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
 import {
   abortableStream,
   type OutputStream,

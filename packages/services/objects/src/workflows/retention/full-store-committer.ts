@@ -1,5 +1,4 @@
-import { sleep } from "@coterie/host";
-import { endsWithin } from "@coterie/node-kit";
+import { endsWithin, sleep } from "@coterie/node-kit";
 import { StoreLimitError } from "@coterie/store";
 import { isFullError } from "@coterie/store/internal/face";
 import type { Request } from "../../core/calls/messages.ts";

@@ -1,8 +1,7 @@
 // A new run has new idempotency keys. So a start must not replace a failed run whose completed work it would repeat. Another input
 // does not rule that out, because it may differ only in a timestamp.
 
-import type { Host } from "@coterie/host";
-import { deleteOldest } from "@coterie/node-kit";
+import { deleteOldest, type Host } from "@coterie/node-kit";
 import { ObjectKeys } from "../../core/keys.ts";
 import { runtimeOf } from "../../core/runtime.ts";
 import { decode } from "../../core/values/json.ts";

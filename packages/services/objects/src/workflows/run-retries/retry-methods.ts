@@ -1,6 +1,5 @@
 // The methods that retry a run, and that pass a retry on between a run and its children and jobs.
-import { OptionError } from "@coterie/host";
-import { chooseOptions, type OptionTable } from "@coterie/node-kit";
+import { chooseOptions, OptionError, type OptionTable } from "@coterie/options";
 import { validateInput } from "@coterie/service-kit/internal";
 import { runtimeOf } from "../../core/runtime.ts";
 import { encode } from "../../core/values/json.ts";

@@ -1,5 +1,5 @@
 // Reads the index of runs from its end. The store reads only forwards, so the last page of a list takes a search.
-import type { Wait } from "@coterie/host";
+import type { Wait } from "@coterie/ports";
 import type { Objects } from "../../definition.ts";
 import type { RunStatus } from "../types.ts";
 import { idAt, listOf, placeOf, startAt } from "./run-index.ts";

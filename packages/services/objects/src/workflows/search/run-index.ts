@@ -1,5 +1,5 @@
 // The index of runs. A run has one entry, and one more for each tag. Its own commits write them.
-import type { Wait } from "@coterie/host";
+import type { Wait } from "@coterie/ports";
 import { keysOf, ObjectKeys, padded, reserveKey, runsPrefix, typePrefix } from "../../core/keys.ts";
 import { timeMax } from "../../core/limits.ts";
 import { runtimeOf } from "../../core/runtime.ts";

@@ -1,5 +1,5 @@
-import { OptionError, type Wait } from "@coterie/host";
-import { chooseOptions, type OptionTable } from "@coterie/node-kit";
+import { chooseOptions, OptionError, type OptionTable } from "@coterie/options";
+import type { Wait } from "@coterie/ports";
 import { checkWait } from "../../call-checks.ts";
 import { pageMax, timeMax } from "../../core/limits.ts";
 import { hooksOf } from "../../core/runtime.ts";

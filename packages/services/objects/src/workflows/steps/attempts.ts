@@ -1,6 +1,5 @@
-import { TimeoutError } from "@coterie/host";
-import { backoffOf } from "@coterie/host/internal";
-import { messagesOf } from "@coterie/node-kit";
+import { messagesOf, TimeoutError } from "@coterie/node-kit";
+import { backoffOf } from "@coterie/node-kit/internal";
 import { retryDelayOf } from "@coterie/service-kit/internal";
 import { InterruptedError, type Runtime, runtimeOf, suspectFrom } from "../../core/runtime.ts";
 import type { Objects } from "../../definition.ts";

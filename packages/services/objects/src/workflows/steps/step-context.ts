@@ -1,5 +1,7 @@
 // What the work of a step gets, and what happens around that work.
-import { type Clock, OptionError, sleep } from "@coterie/host";
+import { sleep } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
+import type { Clock } from "@coterie/ports";
 import { ChunkWriter } from "@coterie/service-kit/internal";
 import { isNamed } from "../../core/error-names.ts";
 import { decode, encodePart } from "../../core/values/json.ts";

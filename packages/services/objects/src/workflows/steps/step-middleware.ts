@@ -1,5 +1,12 @@
-import { type Cancel, type Host, TimeoutError } from "@coterie/host";
-import { type CallParts, type HandlerCall, hookOf, reportFailure, runHandler } from "@coterie/host/internal";
+import { type Host, TimeoutError } from "@coterie/node-kit";
+import {
+  type CallParts,
+  type HandlerCall,
+  hookOf,
+  reportFailure,
+  runHandler,
+} from "@coterie/node-kit/internal";
+import type { Cancel } from "@coterie/ports";
 import { runtimeOf } from "../../core/runtime.ts";
 import { outcomeAt } from "../replay/history.ts";
 import { inputItemOf, type RunObject } from "../state.ts";

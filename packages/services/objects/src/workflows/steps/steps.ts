@@ -1,4 +1,4 @@
-import { TimeoutError } from "@coterie/host";
+import { TimeoutError } from "@coterie/node-kit";
 import { runtimeOf } from "../../core/runtime.ts";
 import { EventTimeoutError, WorkflowCancelledError } from "../errors.ts";
 import { infoOf, stopMs } from "../limits.ts";

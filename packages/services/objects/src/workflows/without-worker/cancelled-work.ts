@@ -1,8 +1,8 @@
 // Without the workflow's code, a cancellation is only stored. So its caller stops the run's jobs and children. The run's next
 // worker repeats that, and waits for their reports.
 
-import type { Host, Wait } from "@coterie/host";
-import { errorText } from "@coterie/node-kit";
+import { errorText, type Host } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
 import { ObjectKeys } from "../../core/keys.ts";
 import { decodeRecord } from "../../core/storage/record.ts";
 import { decode } from "../../core/values/json.ts";

@@ -1,4 +1,4 @@
-import { backoffOf } from "@coterie/host/internal";
+import { backoffOf } from "@coterie/node-kit/internal";
 import { limits } from "../limits.ts";
 import { attemptsMaxOf, type Message } from "../message.ts";
 import type { State } from "../state.ts";

@@ -1,12 +1,5 @@
-import {
-  type Cancel,
-  type Clock,
-  StoppedError,
-  sleep,
-  TimeoutError,
-  type Wait,
-  Waiting,
-} from "@coterie/host";
+import { StoppedError, sleep, TimeoutError, Waiting } from "@coterie/node-kit";
+import type { Cancel, Clock, Wait } from "@coterie/ports";
 import { type BatchSize, takeFitting } from "@coterie/service-kit/internal";
 import type { Command, Ending } from "../../core/commands.ts";
 import type { AcknowledgeLate } from "../../core/delivery/late-acknowledgements.ts";

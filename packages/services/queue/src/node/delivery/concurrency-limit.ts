@@ -1,4 +1,4 @@
-import { OptionError } from "@coterie/host";
+import { OptionError } from "@coterie/options";
 import { limits } from "../../core/limits.ts";
 
 /** A limit for all workers of one node or client that have it as their option `concurrencyLimit`. */

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
-import { StoppedError, type Wait, withoutContext } from "@coterie/host";
-import type { ErrorInfo } from "@coterie/node-kit";
+import { type ErrorInfo, StoppedError, withoutContext } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
 import { values } from "@coterie/state-machine";
 import { bytesOf, pooledBytesOf } from "../../core/body.ts";
 import type { Ending } from "../../core/commands.ts";

@@ -1,4 +1,5 @@
-import type { Cancel, Host } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
+import type { Cancel } from "@coterie/ports";
 import { nounOf } from "../nouns.ts";
 
 /** How long a handler may take to stop after its attempt has ended, before it is reported. */

@@ -1,5 +1,6 @@
-import { type Cancel, type Clock, type Host, StoppedError, type Wait } from "@coterie/host";
-import type { Chosen } from "@coterie/node-kit";
+import { type Host, StoppedError } from "@coterie/node-kit";
+import type { Chosen } from "@coterie/options";
+import type { Cancel, Clock, Wait } from "@coterie/ports";
 import { ChangeWaiter, SessionKeeper, SessionRequests, waitForGroup } from "@coterie/service-kit/internal";
 import type { Result, Wanted } from "../../core/commands.ts";
 import { hasKeyLimits } from "../../core/keys/key-limits.ts";

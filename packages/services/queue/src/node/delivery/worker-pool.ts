@@ -1,4 +1,4 @@
-import { withoutContext } from "@coterie/host";
+import { withoutContext } from "@coterie/node-kit";
 import type { Pool } from "../../core/session.ts";
 import { type ConcurrencyLimit, listenersOf } from "./concurrency-limit.ts";
 

@@ -1,6 +1,7 @@
-import { type Cancel, OptionError, StoppedError, type Wait } from "@coterie/host";
-import { type HandlerCall, isOwnHandler, runHandler } from "@coterie/host/internal";
-import { asRunningWork, chooseOptions, endsWithin, guarded } from "@coterie/node-kit";
+import { asRunningWork, endsWithin, guarded, StoppedError } from "@coterie/node-kit";
+import { type HandlerCall, isOwnHandler, runHandler } from "@coterie/node-kit/internal";
+import { chooseOptions, OptionError } from "@coterie/options";
+import type { Cancel, Wait } from "@coterie/ports";
 import { limits } from "../../core/limits.ts";
 import { checkClose, type NotifyOptions, notifyTable } from "../../options.ts";
 import { nounOf } from "../nouns.ts";

@@ -1,5 +1,6 @@
+import type { Host } from "@coterie/node-kit";
+import type { StateDisk } from "@coterie/ports";
 import { SqliteFile, StateFiles } from "@coterie/service-kit/internal/disk";
-import type { Host, StateDisk } from "@coterie/host";
 import type {
   FileTransfer,
   FullDiskSteps,

@@ -1,3 +1,5 @@
+import { NewerDataError } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
 import {
   type FileErrors,
   keyIndexSchema,
@@ -6,7 +8,6 @@ import {
   partsSchema,
   SqliteFile,
 } from "@coterie/service-kit/internal/disk";
-import { NewerDataError, OptionError } from "@coterie/host";
 import { type ReplicaChanges, type ReplicaRecords, values } from "@coterie/state-machine";
 import type { RememberedIds } from "../../core/ids/remembered-ids.ts";
 import { hasKeyLimits } from "../../core/keys/key-limits.ts";

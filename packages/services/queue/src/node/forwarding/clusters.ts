@@ -1,7 +1,8 @@
-import { type Host, type NodeId, OptionError } from "@coterie/host";
-import type { Chosen } from "@coterie/node-kit";
+import { bytesCodec, type Host } from "@coterie/node-kit";
+import { createRpc, type Method, type Rpc } from "@coterie/node-kit/rpc";
+import { type Chosen, OptionError } from "@coterie/options";
+import type { NodeId } from "@coterie/ports";
 import { values } from "@coterie/state-machine";
-import { bytesCodec, createRpc, type Method, type Rpc } from "@coterie/transport";
 import type { Passed } from "../../core/commands.ts";
 import { limits } from "../../core/limits.ts";
 import type { QueueSettings } from "../../core/settings/settings.ts";

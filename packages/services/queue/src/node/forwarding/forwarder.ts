@@ -1,7 +1,7 @@
-import { ifAvailable } from "@coterie/service-kit/internal/disk";
-import { type Host, StoppedError } from "@coterie/host";
+import { type Host, StoppedError } from "@coterie/node-kit";
+import { CallTimeoutError, RemoteError, UnreachableError } from "@coterie/node-kit/rpc";
 import { LeaderDuty, type Task } from "@coterie/service-kit/internal";
-import { CallTimeoutError, RemoteError, UnreachableError } from "@coterie/transport";
+import { ifAvailable } from "@coterie/service-kit/internal/disk";
 import { bytesOf } from "../../core/body.ts";
 import type { Passed } from "../../core/commands.ts";
 import { limits } from "../../core/limits.ts";

@@ -1,6 +1,7 @@
-import { OptionError, TimeoutError, type Wait } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
-import { chooseOptions, isDate, refuseUnknown } from "@coterie/node-kit";
+import { isDate, TimeoutError } from "@coterie/node-kit";
+import { chooseOptions, OptionError, refuseUnknown } from "@coterie/options";
+import type { Wait } from "@coterie/ports";
 import {
   abortableStream,
   checkTags,

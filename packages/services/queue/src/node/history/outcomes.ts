@@ -1,4 +1,4 @@
-import type { Cancel } from "@coterie/host";
+import type { Cancel } from "@coterie/ports";
 import { values } from "@coterie/state-machine";
 import { pooledBytesOf } from "../../core/body.ts";
 import type { MessageNews, StoredOutcome } from "../../core/history/life.ts";

@@ -1,5 +1,6 @@
-import { type Clock, OptionError, sleep, type Wait } from "@coterie/host";
-import { Deadline, refuseUnknown } from "@coterie/node-kit";
+import { Deadline, sleep } from "@coterie/node-kit";
+import { OptionError, refuseUnknown } from "@coterie/options";
+import type { Clock, Wait } from "@coterie/ports";
 import { rethrowAfter } from "@coterie/service-kit/internal";
 import { values } from "@coterie/state-machine";
 import type { Command } from "../../core/commands.ts";

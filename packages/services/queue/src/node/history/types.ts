@@ -1,6 +1,6 @@
-import type { Wait } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
 import type { ErrorInfo } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
 import type { OutputStream, StreamEvent } from "@coterie/service-kit/internal";
 import type { AttemptOutcome, LifeState } from "../../core/history/life.ts";
 

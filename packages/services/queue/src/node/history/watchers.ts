@@ -1,6 +1,6 @@
-import { ifAvailable } from "@coterie/service-kit/internal/disk";
-import type { Cancel, Clock, Wait } from "@coterie/host";
+import type { Cancel, Clock, Wait } from "@coterie/ports";
 import { ChangeWaiter } from "@coterie/service-kit/internal";
+import { ifAvailable } from "@coterie/service-kit/internal/disk";
 import type { MessageNews } from "../../core/history/life.ts";
 import { hasNews } from "../../core/history/lookup.ts";
 import { findNews } from "../../core/history/outcomes.ts";

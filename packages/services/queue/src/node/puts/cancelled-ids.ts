@@ -1,6 +1,7 @@
 // An id still guards against a repeated put after its message was cancelled. The caller may have wanted a new message.
+
+import type { Host } from "@coterie/node-kit";
 import { ifAvailable } from "@coterie/service-kit/internal/disk";
-import type { Host } from "@coterie/host";
 import { findLife } from "../../core/history/lookup.ts";
 import type { State } from "../../core/state.ts";
 

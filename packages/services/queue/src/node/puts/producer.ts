@@ -1,6 +1,7 @@
-import { type Clock, OptionError, TimeoutError, type Wait } from "@coterie/host";
 import type { ProposeOptions, ReplicatedLog, Session } from "@coterie/log-engine";
-import { reserveShare } from "@coterie/node-kit";
+import { reserveShare, TimeoutError } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
+import type { Clock, Wait } from "@coterie/ports";
 import { Admission, ChangeWaiter } from "@coterie/service-kit/internal";
 import { SessionExpiredError } from "@coterie/state-machine";
 import type { Answer, Command, Put, Query, Refusal, Result } from "../../core/commands.ts";

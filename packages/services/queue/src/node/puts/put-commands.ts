@@ -1,4 +1,4 @@
-import { OptionError } from "@coterie/host";
+import { OptionError } from "@coterie/options";
 import { ownerOption } from "@coterie/service-kit/internal";
 import { encodePooled } from "@coterie/state-machine";
 import type { CommandOf, Put } from "../../core/commands.ts";

@@ -2,8 +2,8 @@
 // within a key, or among the replacements of an id. A put that may find no room therefore holds back the later ones until it has
 // ended. While there is plenty of room, puts do not wait for each other.
 
-import { BusyError, type Clock } from "@coterie/host";
-import { oldestKey } from "@coterie/node-kit";
+import { BusyError, oldestKey } from "@coterie/node-kit";
+import type { Clock } from "@coterie/ports";
 import type { Put } from "../../core/commands.ts";
 import { QueueFullError } from "../../errors.ts";
 import type { PutOptions } from "../../options.ts";

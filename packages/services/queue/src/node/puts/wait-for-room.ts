@@ -1,4 +1,5 @@
-import { type Clock, type Wait, Waiting } from "@coterie/host";
+import { Waiting } from "@coterie/node-kit";
+import type { Clock, Wait } from "@coterie/ports";
 import { reserveOf } from "@coterie/state-machine/internal";
 import { bytesMaxOf, hasChosenLimit } from "../../core/capacity/quota.ts";
 import { fitsOwnReserve, fitsQueueReserve, fitsSharedReserve } from "../../core/capacity/reserve.ts";

@@ -1,4 +1,4 @@
-import type { Cancel } from "@coterie/host";
+import type { Cancel } from "@coterie/ports";
 import type { Command } from "../../core/commands.ts";
 import { type Declare, definitionsMax } from "../../core/sessions/declarations.ts";
 import { isSame } from "../../core/settings/origins.ts";

@@ -1,4 +1,4 @@
-import type { Host } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
 import type { Queues } from "../base-queues.ts";
 import type { QueuesNode } from "../queues.ts";
 

@@ -1,6 +1,6 @@
-import { AccessDeniedError } from "@coterie/service-kit/internal/remote";
-import type { Wait } from "@coterie/host";
 import { Deadline } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
+import { AccessDeniedError } from "@coterie/service-kit/internal/remote";
 import type { Command } from "../../core/commands.ts";
 import { limits } from "../../core/limits.ts";
 import type { QueueSettings } from "../../core/settings/settings.ts";

@@ -1,5 +1,5 @@
+import type { Cancel } from "@coterie/ports";
 import { keepPolling } from "@coterie/service-kit/internal/remote";
-import type { Cancel } from "@coterie/host";
 import type { Ending } from "../../core/commands.ts";
 import type { QueueSettings } from "../../core/settings/settings.ts";
 import type { Inbox } from "../../node/delivery/inbox.ts";

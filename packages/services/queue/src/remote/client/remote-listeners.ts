@@ -1,5 +1,6 @@
+import { Events } from "@coterie/node-kit";
+import type { Cancel } from "@coterie/ports";
 import { keepPolling } from "@coterie/service-kit/internal/remote";
-import { type Cancel, Events } from "@coterie/host";
 import type { GatewayLog } from "../protocol.ts";
 
 /** The changes within this time share one call of the listeners. */

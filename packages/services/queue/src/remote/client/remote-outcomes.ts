@@ -1,6 +1,7 @@
-import { AccessDeniedError, keepPolling } from "@coterie/service-kit/internal/remote";
-import { type Cancel, sleep } from "@coterie/host";
+import { sleep } from "@coterie/node-kit";
+import type { Cancel } from "@coterie/ports";
 import { Batcher } from "@coterie/service-kit/internal";
+import { AccessDeniedError, keepPolling } from "@coterie/service-kit/internal/remote";
 import { limits } from "../../core/limits.ts";
 import { isDenial } from "../../errors.ts";
 import { type NewsListener, NewsListeners, type NewsSource } from "../../node/history/outcomes.ts";

@@ -1,7 +1,8 @@
-import { type Link, RemoteLog } from "@coterie/service-kit/internal/remote";
-import { type Cancel, type Host, OptionError, StoppedError, type Wait, Waiting } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
-import { chooseOptions } from "@coterie/node-kit";
+import { type Host, StoppedError, Waiting } from "@coterie/node-kit";
+import { chooseOptions, OptionError } from "@coterie/options";
+import type { Cancel, Wait } from "@coterie/ports";
+import { type Link, RemoteLog } from "@coterie/service-kit/internal/remote";
 import type { Answer, Command, Query, Result } from "../../core/commands.ts";
 import { urgencyOf } from "../../core/overload.ts";
 import type { BatchResult } from "../../core/puts/put-batch.ts";

@@ -1,4 +1,5 @@
-import { BusyError, type Wait } from "@coterie/host";
+import { BusyError } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
 import { Admission } from "@coterie/service-kit/internal";
 import { QueueFullError } from "../../errors.ts";
 import type { Lack } from "../../node/puts/wait-for-room.ts";

@@ -1,5 +1,5 @@
+import type { Clock } from "@coterie/ports";
 import { type Call, type Caller, fieldsByType } from "@coterie/service-kit/internal/gateway";
-import type { Clock } from "@coterie/host";
 import type { Command, CommandOf, Put } from "../../core/commands.ts";
 import type { Report } from "../../core/history/recorder.ts";
 import type { Addition, Operation } from "../../core/operations.ts";

@@ -1,6 +1,6 @@
-import { type Caller, denied, fieldsByType } from "@coterie/service-kit/internal/gateway";
-import { OptionError } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
+import { OptionError } from "@coterie/options";
+import { type Caller, denied, fieldsByType } from "@coterie/service-kit/internal/gateway";
 import type { Answer, Found, Query } from "../../core/commands.ts";
 import {
   askHistory,

@@ -1,5 +1,5 @@
+import type { Clock } from "@coterie/ports";
 import { ifAvailable } from "@coterie/service-kit/internal/disk";
-import type { Clock } from "@coterie/host";
 import type { Put } from "../../core/commands.ts";
 import type { QueuesMachine } from "../../core/machine.ts";
 import { GroupLimitError } from "../../errors.ts";

@@ -1,5 +1,5 @@
+import type { Cancel, Clock } from "@coterie/ports";
 import type { Call, Caller } from "@coterie/service-kit/internal/gateway";
-import type { Cancel, Clock } from "@coterie/host";
 import type { Command, Put, Result } from "../../core/commands.ts";
 import type { MessageNews } from "../../core/history/life.ts";
 import { limits } from "../../core/limits.ts";

@@ -1,5 +1,5 @@
-import { AccessDeniedError } from "@coterie/service-kit/internal/remote";
 import { type Caller, denied } from "@coterie/service-kit/internal/gateway";
+import { AccessDeniedError } from "@coterie/service-kit/internal/remote";
 
 /**
  * - `read`: counts, lists and messages. Needs a scope with the right `read`; the other uses need `write`, but `add` suffices for `put`.

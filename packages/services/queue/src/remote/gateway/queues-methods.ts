@@ -1,3 +1,6 @@
+import type { ProposeOptions, ReadOptions } from "@coterie/log-engine";
+import { OptionError } from "@coterie/options";
+import { ChangeWaiter } from "@coterie/service-kit/internal";
 import {
   type Call,
   type Caller,
@@ -9,9 +12,6 @@ import {
   type Methods,
   whole,
 } from "@coterie/service-kit/internal/gateway";
-import { OptionError } from "@coterie/host";
-import type { ProposeOptions, ReadOptions } from "@coterie/log-engine";
-import { ChangeWaiter } from "@coterie/service-kit/internal";
 import type { Command, Result } from "../../core/commands.ts";
 import type { Queues } from "../../node/base-queues.ts";
 import { hasSessions } from "../../node/puts/producer.ts";

@@ -1,5 +1,7 @@
 // The fields that clients may send. A gateway refuses all others, and adds the times, versions and defaults by itself.
 
+import { OptionError } from "@coterie/options";
+import { checkTags } from "@coterie/service-kit/internal";
 import {
   type Check,
   decoded,
@@ -12,8 +14,6 @@ import {
   text,
   whole,
 } from "@coterie/service-kit/internal/gateway";
-import { OptionError } from "@coterie/host";
-import { checkTags } from "@coterie/service-kit/internal";
 import type { FlowPut } from "../../core/flows/flows.ts";
 import { historyLimits, lifeStates } from "../../core/history/life.ts";
 import { places, states } from "../../core/inspection.ts";

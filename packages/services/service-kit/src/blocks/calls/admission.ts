@@ -1,5 +1,6 @@
-import { BusyError, type Clock, type Wait, Waiting } from "@coterie/host";
 import { FairQueue, type QueuedCall, shedReason } from "@coterie/log-engine/internal";
+import { BusyError, Waiting } from "@coterie/node-kit";
+import type { Clock, Wait } from "@coterie/ports";
 
 export interface AdmissionOptions {
   /** How many calls may run at a time. */

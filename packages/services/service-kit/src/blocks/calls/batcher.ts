@@ -1,4 +1,4 @@
-import { withoutContext } from "@coterie/host";
+import { withoutContext } from "@coterie/node-kit";
 
 export interface BatcherOptions<Item> {
   /** Sends a batch. `earlier` resolves once the previous batch is sent. Must not throw. */

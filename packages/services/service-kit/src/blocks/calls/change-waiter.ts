@@ -1,4 +1,4 @@
-import type { Cancel, Clock } from "@coterie/host";
+import type { Cancel, Clock } from "@coterie/ports";
 
 /** Lets callers wait until the applied state has changed. */
 export class ChangeWaiter {

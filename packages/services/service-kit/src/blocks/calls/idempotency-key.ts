@@ -1,4 +1,4 @@
-import type { Random } from "@coterie/host";
+import type { Random } from "@coterie/node-kit";
 
 /** 32 hexadecimal digits. Pass the host's own `random`, because two forks with the same label draw the same keys. */
 export function drawKey(random: Random): string {

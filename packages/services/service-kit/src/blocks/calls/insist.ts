@@ -1,4 +1,4 @@
-import { BusyError } from "@coterie/host";
+import { BusyError } from "@coterie/node-kit";
 
 /** Well above the default timeouts of new work. */
 const patient = { timeoutMs: 60_000 };

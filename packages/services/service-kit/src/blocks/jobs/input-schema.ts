@@ -1,5 +1,4 @@
-import { OptionError } from "@coterie/host";
-import { shareClass } from "@coterie/node-kit";
+import { OptionError, shareClass } from "@coterie/options";
 
 interface SchemaIssue {
   readonly message: string;

@@ -1,4 +1,4 @@
-import { OptionError } from "@coterie/host";
+import { OptionError } from "@coterie/options";
 
 /** A queue that Coterie keeps for itself. Its messages are not jobs. */
 export interface InternalQueue {

@@ -1,4 +1,4 @@
-import { OptionError } from "@coterie/host";
+import { OptionError } from "@coterie/options";
 
 export const tagLimits = { tagsMax: 10, tagLengthMax: 100 } as const;
 

@@ -1,5 +1,5 @@
-import { OptionError } from "@coterie/host";
-import { guarded, shareClass } from "@coterie/node-kit";
+import { guarded } from "@coterie/node-kit";
+import { OptionError, shareClass } from "@coterie/options";
 
 /**
  * Throw this error in a job, a step or a queue's handler to make it fail without further attempts.

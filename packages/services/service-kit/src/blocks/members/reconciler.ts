@@ -1,6 +1,7 @@
 // The only file outside the consensus packages that changes a group's members. Its callers are policies, which say who should vote.
-import type { NodeId } from "@coterie/host";
+
 import type { ChangeOptions, Consensus } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 
 /** What is needed of a group's member to change the members. A user's own log may lack `inspect`. */
 export type ChangeableGroup = Pick<Member, "status" | "addLearner" | "promote" | "remove" | "replace"> &

@@ -1,7 +1,7 @@
-import type { Cancel, Channel, Host, NodeId } from "@coterie/host";
 import type { Consensus } from "@coterie/log-engine";
-import { errorText } from "@coterie/node-kit";
-import { jsonCodec } from "@coterie/transport";
+import { errorText, type Host } from "@coterie/node-kit";
+import { jsonCodec } from "@coterie/node-kit/wire";
+import type { Cancel, Channel, NodeId } from "@coterie/ports";
 import { awaitsVote, type MemberChange, type MemberPolicy, Reconciler } from "./reconciler.ts";
 
 type Member = Consensus<never, unknown, never, unknown>;

@@ -1,4 +1,4 @@
-import type { Cancel, Clock } from "@coterie/host";
+import type { Cancel, Clock } from "@coterie/ports";
 
 /**
  * The end of a lease by its holder's own clock. The group's lease begins when the group applies the renewal. For the holder, it

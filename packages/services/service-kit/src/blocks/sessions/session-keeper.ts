@@ -1,5 +1,6 @@
-import { type Cancel, type Clock, TimeoutError, type Wait, Waiting } from "@coterie/host";
 import { nextInstant } from "@coterie/log-engine";
+import { TimeoutError, Waiting } from "@coterie/node-kit";
+import type { Cancel, Clock, Wait } from "@coterie/ports";
 import { LeaseDeadline } from "./lease-deadline.ts";
 
 /** The commands by which a service opens, renews and closes sessions, and what their results mean. */

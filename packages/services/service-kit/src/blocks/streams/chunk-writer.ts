@@ -1,4 +1,6 @@
-import { BusyError, type Clock, OptionError, withoutContext } from "@coterie/host";
+import { BusyError, withoutContext } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
+import type { Clock } from "@coterie/ports";
 import { takeFitting } from "../calls/batcher.ts";
 import { ChangeWaiter } from "../calls/change-waiter.ts";
 

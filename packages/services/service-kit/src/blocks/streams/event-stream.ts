@@ -1,5 +1,5 @@
-import type { Cancel } from "@coterie/host";
-import { systemClock } from "@coterie/transport";
+import { systemClock } from "@coterie/node-kit";
+import type { Cancel } from "@coterie/ports";
 import { clockOf, isNotFound, streamStatuses } from "./output-stream.ts";
 
 interface SentEvent {

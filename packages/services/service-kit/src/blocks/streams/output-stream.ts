@@ -1,4 +1,4 @@
-import type { Clock } from "@coterie/host";
+import type { Clock } from "@coterie/ports";
 
 /**
  * An event in the output of a job or run. To resume behind an event, pass its `cursor` as `after`.

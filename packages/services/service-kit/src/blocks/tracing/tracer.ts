@@ -1,7 +1,7 @@
 // All copies of `@opentelemetry/api` 1.x in a process share the SDK through one global object, and this file reads the same object.
 // Importing the API would slow down the start of each program, and a lazy import would miss the first call or escape a bundler.
-import { withoutContext } from "@coterie/host";
-import { describeError, emitWarning, errorText } from "@coterie/node-kit";
+import { describeError, errorText, withoutContext } from "@coterie/node-kit";
+import { emitWarning } from "@coterie/options";
 import type * as otel from "@opentelemetry/api";
 import { type TraceContext, validTraceContext } from "./trace-context.ts";
 

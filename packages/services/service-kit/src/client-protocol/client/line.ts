@@ -1,5 +1,5 @@
-import type { Cancel, Clock } from "@coterie/host";
 import type { Patience } from "@coterie/node-kit";
+import type { Cancel, Clock } from "@coterie/ports";
 import type { Carrier } from "../carrier.ts";
 import { receivedError, type SentError } from "../errors.ts";
 import {

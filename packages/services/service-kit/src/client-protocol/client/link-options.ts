@@ -1,4 +1,5 @@
-import type { Clock, Random } from "@coterie/host";
+import type { Random } from "@coterie/node-kit";
+import type { Clock } from "@coterie/ports";
 import type { Carrier } from "../carrier.ts";
 import type { Welcome } from "../frames.ts";
 

@@ -1,15 +1,15 @@
+import { CommandTooLargeError } from "@coterie/log-engine";
 import {
-  type Cancel,
-  type Clock,
-  OptionError,
+  errorText,
+  Patience,
   type Random,
   StoppedError,
   type WaitFailures,
   Waiting,
   withoutContext,
-} from "@coterie/host";
-import { CommandTooLargeError } from "@coterie/log-engine";
-import { errorText, Patience } from "@coterie/node-kit";
+} from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
+import type { Cancel, Clock } from "@coterie/ports";
 import { encodePooled } from "@coterie/state-machine";
 import { AccessDeniedError, ClusterChangedError, receivedError } from "../errors.ts";
 import { type Feature, MissingFeatures } from "../features.ts";

@@ -1,4 +1,4 @@
-import type { Cancel, Clock } from "@coterie/host";
+import type { Cancel, Clock } from "@coterie/ports";
 import type { Line } from "./line.ts";
 
 export interface MoveOwner {

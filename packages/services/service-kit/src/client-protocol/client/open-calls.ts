@@ -1,4 +1,3 @@
-import type { Wait } from "@coterie/host";
 import { BusyError } from "@coterie/log-engine";
 import {
   costOfCall,
@@ -7,6 +6,7 @@ import {
   shedReason,
   type TimeLimit,
 } from "@coterie/log-engine/internal";
+import type { Wait } from "@coterie/ports";
 import type { ErrorClasses } from "../errors.ts";
 import { type Kind, kinds, remoteLimits } from "../frames.ts";
 import { Queue } from "../queue.ts";

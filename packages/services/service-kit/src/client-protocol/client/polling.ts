@@ -1,4 +1,4 @@
-import { sleep, withoutContext } from "@coterie/host";
+import { sleep, withoutContext } from "@coterie/node-kit";
 import type { Link } from "./link.ts";
 import type { CallOptions } from "./open-calls.ts";
 

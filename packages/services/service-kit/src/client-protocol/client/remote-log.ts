@@ -1,4 +1,3 @@
-import type { Wait } from "@coterie/host";
 import {
   BusyError,
   type LogStatus,
@@ -9,6 +8,7 @@ import {
   Session,
 } from "@coterie/log-engine";
 import { Deadline } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
 import {
   AnswerForgottenError,
   encodePooled,

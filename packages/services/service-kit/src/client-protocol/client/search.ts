@@ -1,5 +1,5 @@
-import { type Cancel, type Clock, type Random, withoutContext } from "@coterie/host";
-import { Patience } from "@coterie/node-kit";
+import { Patience, type Random, withoutContext } from "@coterie/node-kit";
+import type { Cancel, Clock } from "@coterie/ports";
 import type { Line } from "./line.ts";
 
 export interface SearchOwner {

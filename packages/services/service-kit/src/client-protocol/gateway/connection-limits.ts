@@ -1,4 +1,4 @@
-import { BusyError } from "@coterie/host";
+import { BusyError } from "@coterie/node-kit";
 
 /** The gateway begins no more calls while this many bytes of calls run, or of results wait for the client. */
 export const pauseBytes: number = 32 * 1024 * 1024;

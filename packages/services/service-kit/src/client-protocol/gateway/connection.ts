@@ -1,5 +1,7 @@
-import { type Cancel, OptionError, StoppedError, withoutContext } from "@coterie/host";
 import { FairQueue } from "@coterie/log-engine/internal";
+import { StoppedError, withoutContext } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
+import type { Cancel } from "@coterie/ports";
 import { encodePooled } from "@coterie/state-machine";
 import { DiskError } from "@coterie/storage";
 import type { Carrier } from "../carrier.ts";

@@ -1,5 +1,5 @@
 import { setMaxListeners } from "node:events";
-import type { Cancel, Clock } from "@coterie/host";
+import type { Cancel, Clock } from "@coterie/ports";
 import { drainMs, kinds } from "../frames.ts";
 import type { Parcel, Wire } from "../wire.ts";
 import type { RunningCall } from "./call.ts";

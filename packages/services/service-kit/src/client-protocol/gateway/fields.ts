@@ -1,7 +1,8 @@
 // Every member must be able to apply every log entry, but a client may send anything. So a gateway rebuilds each request from
 // valid fields, and refuses unknown ones. All functions throw `OptionError`.
-import { OptionError } from "@coterie/host";
+
 import { isBytes } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
 import { decodeWithin } from "@coterie/state-machine";
 import { UnsupportedError } from "../errors.ts";
 

@@ -1,6 +1,6 @@
 import { createHmac } from "node:crypto";
-import { type Cancel, type Host, StoppedError, type Wait } from "@coterie/host";
-import { sleepUntil } from "@coterie/node-kit";
+import { type Host, StoppedError, sleepUntil } from "@coterie/node-kit";
+import type { Cancel, Wait } from "@coterie/ports";
 import type { Carrier } from "../carrier.ts";
 import { remoteLimits } from "../frames.ts";
 import { publicMarkOf } from "../public-mark.ts";

@@ -1,4 +1,4 @@
-import type { Host } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
 import type { Hello, Welcome } from "../frames.ts";
 import type { Access } from "./access.ts";
 

@@ -1,4 +1,4 @@
-import type { Cancel, Clock } from "@coterie/host";
+import type { Cancel, Clock } from "@coterie/ports";
 import { clientsWhileBehind } from "../frames.ts";
 
 export interface Movable {

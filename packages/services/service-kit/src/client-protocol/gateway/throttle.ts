@@ -1,4 +1,4 @@
-import type { Clock } from "@coterie/host";
+import type { Clock } from "@coterie/ports";
 
 /** A client that exceeds a rate is slowed down, and gets no error. */
 export interface GatewayLimits {

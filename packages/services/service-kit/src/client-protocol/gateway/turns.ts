@@ -1,4 +1,4 @@
-import type { Cancel, Clock } from "@coterie/host";
+import type { Cancel, Clock } from "@coterie/ports";
 import type { Access } from "./access.ts";
 
 /** The calls of all clients may take this share of the node's time. The rest is for the cluster. */

@@ -1,4 +1,4 @@
-import type { Clock, Wait } from "@coterie/host";
+import type { Clock, Wait } from "@coterie/ports";
 import type { HeldLocks, Locks } from "./held-locks.ts";
 import type { ApiRequest } from "./request.ts";
 

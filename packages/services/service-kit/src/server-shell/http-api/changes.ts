@@ -1,5 +1,4 @@
-import { OptionError } from "@coterie/host";
-import { parseExactJson } from "@coterie/node-kit";
+import { OptionError, parseExactJson } from "@coterie/options";
 import { decodeBody } from "./decoding.ts";
 import { Problem } from "./problem.ts";
 

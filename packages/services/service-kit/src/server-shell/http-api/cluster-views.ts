@@ -1,4 +1,4 @@
-import type { Wait } from "@coterie/host";
+import type { Wait } from "@coterie/ports";
 import { outageOf } from "../problems/status-problems.ts";
 import { type ApiAnswer, type ApiRequest, json } from "./request.ts";
 

@@ -1,6 +1,6 @@
 // By default, decoders replace what they cannot read. Two different ids could then become the same one.
 import { isAscii, isUtf8 } from "node:buffer";
-import { OptionError } from "@coterie/host";
+import { OptionError } from "@coterie/options";
 
 /** Throws `OptionError` unless a body is UTF-8, and means the same in the charset that its sender has declared. */
 export function checkUtf8(body: Uint8Array, contentType = ""): void {

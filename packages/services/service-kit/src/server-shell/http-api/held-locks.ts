@@ -1,5 +1,6 @@
-import { type Clock, type Host, OptionError, type Random, type Wait } from "@coterie/host";
-import { errorText } from "@coterie/node-kit";
+import { errorText, type Host, type Random } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
+import type { Clock, Wait } from "@coterie/ports";
 import { Problem, unavailable } from "./problem.ts";
 
 /** Grants each lock to one holder at a time in the whole cluster, as @coterie/coordination does. */

@@ -1,5 +1,4 @@
-import { OptionError } from "@coterie/host";
-import { shareClass } from "@coterie/node-kit";
+import { OptionError, shareClass } from "@coterie/options";
 import type { ApiCode } from "./codes.ts";
 
 /** A response that is not a success: its status and JSON body. */

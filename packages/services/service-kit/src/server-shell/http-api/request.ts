@@ -1,4 +1,4 @@
-import type { Wait } from "@coterie/host";
+import type { Wait } from "@coterie/ports";
 import type { TraceContext } from "../../blocks/index.ts";
 import { decodeQuery } from "./decoding.ts";
 import { Problem, wellFormed } from "./problem.ts";

@@ -1,5 +1,5 @@
-import { BusyError, OptionError, StoppedError, TimeoutError } from "@coterie/host";
-import { emitWarning, errorText } from "@coterie/node-kit";
+import { BusyError, errorText, StoppedError, TimeoutError } from "@coterie/node-kit";
+import { emitWarning, OptionError } from "@coterie/options";
 import { Problem, timeoutMsOf } from "./problem.ts";
 import { type ApiAnswer, type ApiRequest, json, queryOf, type Routes } from "./request.ts";
 

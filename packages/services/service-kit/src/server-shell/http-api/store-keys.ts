@@ -1,4 +1,4 @@
-import type { Wait } from "@coterie/host";
+import type { Wait } from "@coterie/ports";
 import type { ApiEntry, ApiKeys, Write, WriteResult } from "./backend.ts";
 
 type Condition = readonly [key: string, field: "revision", operator: "=" | ">", revision: number];

@@ -1,6 +1,8 @@
 // The calls that nodes make to each other about their groups. They are rare, so they use JSON.
-import type { Host, NodeId } from "@coterie/host";
-import { type CallOptions, createRpc, jsonCodec, type Method, type Rpc } from "@coterie/transport";
+import type { Host } from "@coterie/node-kit";
+import { type CallOptions, createRpc, type Method, type Rpc } from "@coterie/node-kit/rpc";
+import { jsonCodec } from "@coterie/node-kit/wire";
+import type { NodeId } from "@coterie/ports";
 import { type GroupStatus, type OpenGroups, statusOfAll } from "./groups.ts";
 
 /** What a node has reported about itself. */

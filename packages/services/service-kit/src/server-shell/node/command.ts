@@ -1,9 +1,10 @@
 // What the commands of all servers have in common: signals, exit codes, `recover` and `adopt`.
 import { parseArgs } from "node:util";
-import { adoptFolder, type NodeId } from "@coterie/host";
-import { printable } from "@coterie/host/internal";
-import { errorText, plainValue } from "@coterie/node-kit";
-import type { Disk } from "@coterie/storage";
+import { adoptFolder } from "@coterie/host";
+import { errorText } from "@coterie/node-kit";
+import { plainValue } from "@coterie/options";
+import { printable } from "@coterie/options/internal";
+import type { Disk, NodeId } from "@coterie/ports";
 import { InsecureAddressError } from "@coterie/transport";
 import { type NodeOptions, RunningNode } from "./node.ts";
 import { inStoppedNode, recoverNode } from "./recovery.ts";

@@ -1,7 +1,7 @@
 // The web pages of the etcd, ZooKeeper and broker servers have no login, and ignore the server's permissions.
 import type { IncomingMessage, RequestListener } from "node:http";
-import { OptionError } from "@coterie/host";
 import { isLocalRequest } from "@coterie/node-kit/web-server";
+import { OptionError } from "@coterie/options";
 
 export interface ConsoleGuard {
   /** The flag that asks for the pages, such as `--console`. */

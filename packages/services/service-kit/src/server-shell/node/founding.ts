@@ -1,5 +1,4 @@
-import { OptionError } from "@coterie/host";
-import { parseSwitch, plainValue } from "@coterie/node-kit";
+import { OptionError, parseSwitch, plainValue } from "@coterie/options";
 
 /** Whether the operator has allowed a majority of the founders to begin a cluster. Throws `OptionError`. */
 export function beginsWithMajority(): boolean {

@@ -1,6 +1,6 @@
-import type { Host, NodeId } from "@coterie/host";
-import { errorText, sleepUntil } from "@coterie/node-kit";
-import type { Rpc } from "@coterie/transport";
+import { errorText, type Host, sleepUntil } from "@coterie/node-kit";
+import type { Rpc } from "@coterie/node-kit/rpc";
+import type { NodeId } from "@coterie/ports";
 import { collectReports, confirmLeader } from "./calls.ts";
 
 const askEveryMs = 250;

@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import type { Consensus, Role } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 import { isChanging } from "../../blocks/index.ts";
 
 /** This node's member of any replicated group. */

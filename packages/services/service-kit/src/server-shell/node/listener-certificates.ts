@@ -1,5 +1,5 @@
 import type { SecureContextOptions, Server } from "node:tls";
-import type { Cancel, Host } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
 import {
   type CertificateMetrics,
   type CertificateSource,
@@ -7,6 +7,7 @@ import {
   checkCertificates,
   pemFiles,
 } from "@coterie/node-kit/certificates";
+import type { Cancel } from "@coterie/ports";
 
 /** The certificate and key of a port for clients, and the clients' CA, each in PEM. */
 export interface ListenerTls<Text = string | Buffer> {

@@ -1,6 +1,5 @@
 // The metrics that every kind of node has, so that one dashboard and one set of alert rules serve all of them.
-import type { Host, MetricsDescription } from "@coterie/host";
-import { healthDescription, labelsOf, type MetricsText, transportDescription } from "@coterie/host/internal";
+
 import {
   type GroupMeasurement,
   groupGauges,
@@ -9,6 +8,13 @@ import {
   refusedWritesMetric,
   writesMetric,
 } from "@coterie/log-engine/internal";
+import type { Host, MetricsDescription } from "@coterie/node-kit";
+import {
+  healthDescription,
+  labelsOf,
+  type MetricsText,
+  transportDescription,
+} from "@coterie/node-kit/internal";
 import { addRoundTrips, measureRoundTrips } from "./round-trips.ts";
 
 export function addGroupMetrics(text: MetricsText, groups: readonly GroupMeasurement[]): void {

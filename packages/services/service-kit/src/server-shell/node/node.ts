@@ -1,11 +1,13 @@
 import { rm } from "node:fs/promises";
 import { createServer, type RequestListener } from "node:http";
 import { join, posix } from "node:path";
-import { createHost, type Host, type HostOptions, OptionError, OutdatedFolderError } from "@coterie/host";
+import { createHost, type HostOptions, OutdatedFolderError } from "@coterie/host";
 import { PartStack } from "@coterie/host/internal";
-import { Marker, openReports } from "../../blocks/index.ts";
+import type { Host } from "@coterie/node-kit";
+import type { Rpc } from "@coterie/node-kit/rpc";
+import { OptionError } from "@coterie/options";
 import { isDamage } from "@coterie/storage";
-import type { Rpc } from "@coterie/transport";
+import { Marker, openReports } from "../../blocks/index.ts";
 import { openCalls, serveGroups } from "./calls.ts";
 import { beginsWithMajority } from "./founding.ts";
 import { awaitGoodCopy } from "./good-copy.ts";

@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from "node:fs";
-import type { MetricsText } from "@coterie/host/internal";
+import type { MetricsText } from "@coterie/node-kit/internal";
 
 const descriptions: Readonly<Record<string, string>> = {
   process_resident_memory_bytes: "Memory that the process occupies, in bytes.",

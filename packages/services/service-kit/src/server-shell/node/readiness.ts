@@ -1,5 +1,5 @@
-import type { Host } from "@coterie/host";
 import type { LeaderInspection, ReplicatedLog } from "@coterie/log-engine";
+import type { Host } from "@coterie/node-kit";
 
 const readyMs = 3_000;
 

@@ -1,7 +1,9 @@
-import { folderOwner, type NodeId, OptionError, raiseFormat } from "@coterie/host";
+import { folderOwner, raiseFormat } from "@coterie/host";
 import { noteRecovery } from "@coterie/host/internal";
+import { OptionError } from "@coterie/options";
+import type { Disk, NodeId } from "@coterie/ports";
+import { fileDisk, isDamage, lockFolder } from "@coterie/storage";
 import { Marker } from "../../blocks/index.ts";
-import { type Disk, fileDisk, isDamage, lockFolder } from "@coterie/storage";
 
 /** Exists while a recovery has changed only a part of the folder. Such a node must not start. */
 export const recovering: Marker = new Marker("cluster", "recovering");

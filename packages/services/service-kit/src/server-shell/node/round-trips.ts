@@ -1,6 +1,7 @@
-import type { Host, NodeId } from "@coterie/host";
-import { labelsOf, type MetricsText, roundTripMetric, roundTripsTo } from "@coterie/host/internal";
 import type { ConsensusStatus, LogStatus } from "@coterie/log-engine";
+import type { Host } from "@coterie/node-kit";
+import { labelsOf, type MetricsText, roundTripMetric, roundTripsTo } from "@coterie/node-kit/internal";
+import type { NodeId } from "@coterie/ports";
 
 /** The round trips in seconds to the other members of these groups, as far as the transport has measured them. */
 export function measureRoundTrips(

@@ -4,7 +4,13 @@ import { endsWithin } from "@coterie/node-kit";
 import { callAuthorize } from "@coterie/node-kit/web-server";
 import { ManualClock } from "@coterie/test-support";
 import test from "ava";
-import { Admission, ChangeWaiter, SessionKeeper, SessionRequests, VoteKeeper } from "../../../src/blocks/index.ts";
+import {
+  Admission,
+  ChangeWaiter,
+  SessionKeeper,
+  SessionRequests,
+  VoteKeeper,
+} from "../../../src/blocks/index.ts";
 
 /** A keeper whose commands wait until the test answers them. Its first session is open. */
 async function keeping(options = {}) {

@@ -4,8 +4,8 @@ import { getEventListeners } from "node:events";
 import { StoppedError, sleep, TimeoutError } from "@coterie/host";
 import { DiskFullError } from "@coterie/storage";
 import test from "ava";
-import { AccessDeniedError } from "../../../src/client-protocol/index.ts";
 import { Access } from "../../../src/client-protocol/gateway/index.ts";
+import { AccessDeniedError } from "../../../src/client-protocol/index.ts";
 import { echo, gatewaysOf, never } from "../support/gateways.ts";
 
 const numbers = (count) => Array.from({ length: count }, (_, i) => i);

@@ -4,8 +4,8 @@ import { OutcomeUnknownError } from "@coterie/log-engine";
 import test from "ava";
 import { Sessions } from "../../../../../foundation/state-machine/src/sessions/sessions.ts";
 import { decode, encode } from "../../../src/client-protocol/frames.ts";
-import { RemoteLog } from "../../../src/client-protocol/index.ts";
 import { Access, logMethods, whole } from "../../../src/client-protocol/gateway/index.ts";
+import { RemoteLog } from "../../../src/client-protocol/index.ts";
 import { gatewaysOf } from "../support/gateways.ts";
 
 /** Two gateways of a log whose state is the list of its commands. A barrier takes 50 ms. */

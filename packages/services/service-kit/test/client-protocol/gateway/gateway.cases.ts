@@ -2,7 +2,14 @@
 import { sleep } from "@coterie/host";
 import { ManualClock } from "@coterie/test-support";
 import test from "ava";
-import { decode, encode, FrameWriter, kinds, messagesIn, protocolVersion } from "../../../src/client-protocol/frames.ts";
+import {
+  decode,
+  encode,
+  FrameWriter,
+  kinds,
+  messagesIn,
+  protocolVersion,
+} from "../../../src/client-protocol/frames.ts";
 import { Access } from "../../../src/client-protocol/gateway/index.ts";
 import { echo, gatewaysOf, never } from "../support/gateways.ts";
 

@@ -1,7 +1,7 @@
 import { seededRandom } from "@coterie/host";
 import { ManualClock } from "@coterie/test-support";
-import { carrierPair, Link } from "../../../src/client-protocol/index.ts";
 import { Access, Gateway } from "../../../src/client-protocol/gateway/index.ts";
+import { carrierPair, Link } from "../../../src/client-protocol/index.ts";
 
 /** Gateways with the service `test`, and clients that connect to them in turn. A frame takes 1 ms. */
 export function gatewaysOf(methods, { count = 1, limits, memoryBytes, clock = new ManualClock() } = {}) {

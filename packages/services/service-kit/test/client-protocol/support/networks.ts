@@ -1,7 +1,7 @@
 import { seededRandom, sleep } from "@coterie/host";
 import { ManualClock } from "@coterie/test-support";
-import { Link } from "../../../src/client-protocol/index.ts";
 import { Access, Gateway } from "../../../src/client-protocol/gateway/index.ts";
+import { Link } from "../../../src/client-protocol/index.ts";
 import { echo, never } from "./gateways.ts";
 
 /** Two carriers with unlimited buffers between them. The bytes of a frame arrive bit by bit, at the current speed of `path`. */

@@ -1,6 +1,7 @@
-import { StateFiles } from "@coterie/service-kit/internal/disk";
-import type { Host, StateDisk } from "@coterie/host";
 import type { LogStatus } from "@coterie/log-engine";
+import type { Host } from "@coterie/node-kit";
+import type { StateDisk } from "@coterie/ports";
+import { StateFiles } from "@coterie/service-kit/internal/disk";
 import type {
   FileTransfer,
   FullDiskSteps,

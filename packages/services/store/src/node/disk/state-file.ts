@@ -1,6 +1,6 @@
+import { NewerDataError } from "@coterie/node-kit";
 import type { FileErrors, OpenState } from "@coterie/service-kit/internal/disk";
 import { keyIndexSchema, Parts, partsSchema, SqliteFile } from "@coterie/service-kit/internal/disk";
-import { NewerDataError } from "@coterie/host";
 import type { ReplicaChanges, ReplicaRecords } from "@coterie/state-machine";
 import { compact, toLatin1 } from "../../core/encoding/codec.ts";
 import { begin, type Head, headOf, keyValue, storedAtCompacted } from "../../core/encoding/snapshot.ts";

@@ -1,4 +1,4 @@
-import type { Host } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
 
 // A node that has deleted its replica of a shard looks like a new node. If it opened the shard with the first voters again, it
 // could begin a second, empty shard, alone or with other nodes that have left. So the node first creates an empty file with the

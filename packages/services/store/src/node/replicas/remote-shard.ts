@@ -1,4 +1,3 @@
-import { BusyError, type Host, type NodeId, TimeoutError, type Wait } from "@coterie/host";
 import {
   type FollowChannels,
   type FollowedLog,
@@ -11,7 +10,8 @@ import {
   type ReadOptions,
   type ReplicatedLog,
 } from "@coterie/log-engine";
-import { Patience } from "@coterie/node-kit";
+import { BusyError, type Host, Patience, TimeoutError } from "@coterie/node-kit";
+import type { NodeId, Wait } from "@coterie/ports";
 import type { ByteCodec, LogPosition, StateMachine, Urgency } from "@coterie/state-machine";
 import { type Command, isListing, type Query, type Result, type Transaction } from "../../core/commands.ts";
 import { compact } from "../../core/encoding/codec.ts";

@@ -1,5 +1,6 @@
-import type { Cancel, Host } from "@coterie/host";
-import { syncResult } from "@coterie/node-kit";
+import type { Host } from "@coterie/node-kit";
+import { syncResult } from "@coterie/options";
+import type { Cancel } from "@coterie/ports";
 import { changeMembers, type MemberChange } from "@coterie/service-kit/internal";
 import { type Candidate, placeReplicas } from "../../core/shards/placement.ts";
 import { StoreOptionError } from "../../errors.ts";

@@ -1,10 +1,11 @@
-import { type Host, type NodeId, TimeoutError, type Wait } from "@coterie/host";
 import {
   type FollowChannels,
   type LogStatus,
   TimeoutError as LogTimeoutError,
   type ReadOptions,
 } from "@coterie/log-engine";
+import { type Host, TimeoutError } from "@coterie/node-kit";
+import type { NodeId, Wait } from "@coterie/ports";
 import type { Command, Query, Result, Transaction } from "../../core/commands.ts";
 import type { KeyRange } from "../../core/key-range.ts";
 import { versions } from "../../core/machine.ts";

@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import type { Consensus, LogStatus } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 
 interface Log {
   status(): LogStatus;

@@ -1,4 +1,5 @@
-import type { Cancel, Host } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
+import type { Cancel } from "@coterie/ports";
 import { type Move, moveOffHotShard, nextMove } from "../../core/shards/balance.ts";
 import type { State } from "../../core/state.ts";
 import type { ShardReplica } from "../replicas/shard-replica.ts";

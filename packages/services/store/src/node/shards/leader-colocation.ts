@@ -1,4 +1,5 @@
-import type { Cancel, Host, NodeId } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
+import type { Cancel, NodeId } from "@coterie/ports";
 import type { ShardReplica } from "../replicas/shard-replica.ts";
 import type { Changeable } from "../replicas/voters.ts";
 

@@ -1,5 +1,4 @@
-import { BusyError, type Host, TimeoutError } from "@coterie/host";
-import { Patience } from "@coterie/node-kit";
+import { BusyError, type Host, Patience, TimeoutError } from "@coterie/node-kit";
 import { LeaderDuty } from "@coterie/service-kit/internal";
 import type { Command, Result } from "../../core/commands.ts";
 import type { Bytes } from "../../core/key-range.ts";

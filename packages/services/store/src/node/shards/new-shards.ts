@@ -1,6 +1,7 @@
-import type { Host, NodeId } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
 import { type Method, RemoteError, type Rpc } from "@coterie/node-kit/rpc";
 import { jsonCodec } from "@coterie/node-kit/wire";
+import type { NodeId } from "@coterie/ports";
 import { type LeaseId, leaseFields } from "../../core/lease-id.ts";
 import type { PlacementPlan } from "../replicas/replica-placement.ts";
 import type { ShardReplica } from "../replicas/shard-replica.ts";

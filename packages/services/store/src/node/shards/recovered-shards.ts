@@ -1,4 +1,5 @@
-import type { Host, Wait } from "@coterie/host";
+import type { Host } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
 import { Marker } from "@coterie/service-kit/internal";
 import { nextRepair } from "../../core/shards/owner-repair.ts";
 import { StoreOptionError } from "../../errors.ts";

@@ -1,5 +1,5 @@
-import type { Clock, Wait } from "@coterie/host";
 import { Deadline } from "@coterie/node-kit";
+import type { Clock, Wait } from "@coterie/ports";
 import {
   type Batch,
   type BatchResult,

@@ -1,5 +1,5 @@
-import type { Clock, Wait } from "@coterie/host";
 import type { ProposeOptions } from "@coterie/log-engine";
+import type { Clock, Wait } from "@coterie/ports";
 import type { Done, Query } from "../../core/commands.ts";
 import type { KeyRange } from "../../core/key-range.ts";
 import { type OwnedRanges, type Part, partsOf } from "../../core/shards/owned-ranges.ts";

@@ -1,4 +1,4 @@
-import type { NodeId, Wait } from "@coterie/host";
+import type { NodeId, Wait } from "@coterie/ports";
 import type { Command, Query, Result, ServerCommand } from "../../core/commands.ts";
 import type { Store } from "../../store.ts";
 import type { StoreLog } from "../group.ts";

@@ -1,4 +1,4 @@
-import type { Cancel } from "@coterie/host";
+import type { Cancel } from "@coterie/ports";
 import type { KeyRange } from "../../core/key-range.ts";
 import { groupsMax } from "../../core/keyspace/keyspace.ts";
 import { type OwnedRanges, partsOf } from "../../core/shards/owned-ranges.ts";

@@ -1,7 +1,7 @@
-import type { Host, Wait } from "@coterie/host";
 import { type LogStatus, type ReadOptions, TimeoutError } from "@coterie/log-engine";
-import { Deadline } from "@coterie/node-kit";
+import { Deadline, type Host } from "@coterie/node-kit";
 import type { Rpc } from "@coterie/node-kit/rpc";
+import type { Wait } from "@coterie/ports";
 import { rethrowAfter } from "@coterie/service-kit/internal";
 import type { Batch, WriteResult } from "../../core/batch.ts";
 import {

@@ -1,4 +1,4 @@
-import type { Clock } from "@coterie/host";
+import type { Clock } from "@coterie/ports";
 import { ChangeWaiter } from "@coterie/service-kit/internal";
 import { textOf } from "../../bytes.ts";
 import { fromLatin1 } from "../../core/encoding/codec.ts";

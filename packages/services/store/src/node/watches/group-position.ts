@@ -1,5 +1,5 @@
+import type { Cancel } from "@coterie/ports";
 import { ifAvailable } from "@coterie/service-kit/internal/disk";
-import type { Cancel } from "@coterie/host";
 import type { KeyRange } from "../../core/key-range.ts";
 import type { Keyspace } from "../../core/keyspace/keyspace.ts";
 import type { Piece, RevisionChanges } from "../../core/keyspace/versions.ts";

@@ -1,4 +1,4 @@
-import type { Cancel } from "@coterie/host";
+import type { Cancel } from "@coterie/ports";
 import { type Bytes, contains, isOneKey, type KeyRange, keysWithPrefix } from "../../core/key-range.ts";
 import type { Keyspace } from "../../core/keyspace/keyspace.ts";
 

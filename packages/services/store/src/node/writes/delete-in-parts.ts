@@ -1,4 +1,4 @@
-import type { Clock, Wait } from "@coterie/host";
+import type { Clock, Wait } from "@coterie/ports";
 import { rethrowAfter } from "@coterie/service-kit/internal";
 import type { Operation } from "../../core/commands.ts";
 import { type Bytes, type KeyRange, oneKey } from "../../core/key-range.ts";

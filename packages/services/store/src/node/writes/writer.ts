@@ -1,5 +1,5 @@
-import type { Wait } from "@coterie/host";
 import { reserveShare } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
 import { Batcher } from "@coterie/service-kit/internal";
 import {
   type BatchResult,

@@ -1,5 +1,5 @@
 /// <reference lib="esnext.temporal" />
-import { OptionError } from "@coterie/host";
+import { OptionError } from "@coterie/options";
 import { Cron, CronPattern } from "croner";
 import { nextPlain, type PlainPattern, parsePlain } from "./plain-pattern.ts";
 import { steadyOffset } from "./zone-offsets.ts";

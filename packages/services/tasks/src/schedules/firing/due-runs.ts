@@ -1,4 +1,4 @@
-import { withoutContext } from "@coterie/host";
+import { withoutContext } from "@coterie/node-kit";
 
 /** How many runs are being added at a time. A queue that is full must leave room for the others. */
 const addingMax = { all: 1_000, perName: 250 };

@@ -1,4 +1,5 @@
-import type { Random, Wait } from "@coterie/host";
+import type { Random } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
 import type { Queue } from "@coterie/queue";
 import { drawKey } from "@coterie/service-kit/internal";
 import { endSend, startSend, withTrace } from "../../task-spans.ts";

@@ -1,4 +1,5 @@
-import { BusyError, type Clock, type Random, StoppedError, TimeoutError } from "@coterie/host";
+import { BusyError, type Random, StoppedError, TimeoutError } from "@coterie/node-kit";
+import type { Clock } from "@coterie/ports";
 import { type MessageInfo, type Queue, type Queues, reasonOf } from "@coterie/queue";
 import { stale } from "../../queues/queue-tail.ts";
 import type { Turns } from "../../turns.ts";

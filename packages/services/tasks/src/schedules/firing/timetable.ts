@@ -1,4 +1,4 @@
-import type { Cancel, Clock } from "@coterie/host";
+import type { Cancel, Clock } from "@coterie/ports";
 import { ClockJumps } from "@coterie/service-kit/internal";
 import type { CronTimes } from "../cron/cron-times.ts";
 

@@ -1,4 +1,4 @@
-import type { Clock, Wait } from "@coterie/host";
+import type { Clock, Wait } from "@coterie/ports";
 import type { Counts, Queue, Queues } from "@coterie/queue";
 import { ignoreMissing, messagesAfter, stale } from "../../queues/queue-tail.ts";
 import { shared, Turns } from "../../turns.ts";

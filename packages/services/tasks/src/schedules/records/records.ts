@@ -1,5 +1,5 @@
-import type { Clock } from "@coterie/host";
 import { asRunningWork, type Deadline } from "@coterie/node-kit";
+import type { Clock } from "@coterie/ports";
 import type { Queues } from "@coterie/queue";
 import { dayMs } from "../cron/plain-pattern.ts";
 import { RecordQueue } from "./record-queue.ts";

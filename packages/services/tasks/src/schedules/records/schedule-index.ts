@@ -1,4 +1,4 @@
-import { OptionError } from "@coterie/host";
+import { OptionError } from "@coterie/options";
 import sorted from "sorted-btree";
 
 // `sorted-btree` is a CommonJS package: Node.js imports its `exports`, but Bun and some bundlers import the class.

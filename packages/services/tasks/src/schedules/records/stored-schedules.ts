@@ -1,6 +1,8 @@
 /// <reference lib="esnext.iterator" />
-import { type Clock, OptionError } from "@coterie/host";
+
 import { asRunningWork, type Deadline } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
+import type { Clock } from "@coterie/ports";
 import type { Queues } from "@coterie/queue";
 import { Turns } from "../../turns.ts";
 import { type Declaration, identityOf, identityOfId, timesOf, titleOf, versionOf } from "../declaration.ts";

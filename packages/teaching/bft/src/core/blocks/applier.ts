@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import { type Entry, type FetchEffect, type LogEffect, LogReader, type Position } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 import type { Outbox } from "../votes/outbox.ts";
 import type { Chain } from "./chain.ts";
 

@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import type { Log, RecoveredLog } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 import { firstWhere } from "@coterie/state-machine";
 import { OptionError } from "../../errors.ts";
 import { type Lock, State, type Validator, type Vote } from "../../gen/bft.ts";

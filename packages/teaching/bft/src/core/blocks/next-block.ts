@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { Batch, BatchReference, Block, Command, Validator } from "../../gen/bft.ts";
 import type { BatchPool } from "../batches/batch-pool.ts";
 import { bytesOf } from "../batches/requests.ts";

@@ -1,6 +1,6 @@
-import type { NodeId } from "@coterie/host";
 import { type Entry, type FetchEffect, LogReader } from "@coterie/log-engine";
 import { Patience } from "@coterie/node-kit";
+import type { NodeId } from "@coterie/ports";
 import type { Decision, Message } from "../../gen/bft.ts";
 import { decisionOf } from "../blocks/blocks.ts";
 import type { Chain } from "../blocks/chain.ts";

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { Status } from "../../gen/bft.ts";
 import type { Chain } from "../blocks/chain.ts";
 import type { TendermintCore } from "../rounds/tendermint-core.ts";

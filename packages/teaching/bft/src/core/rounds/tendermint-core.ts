@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import { type Block, type Proposal, type Vote, VoteKind } from "../../gen/bft.ts";
 import type { ValidatorSet } from "../validators.ts";
 import { Tally } from "../votes/tally.ts";

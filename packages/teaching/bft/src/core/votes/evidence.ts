@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import { type Vote, VoteKind } from "../../gen/bft.ts";
 
 /** Two votes from one validator. An honest validator would never sign both. */

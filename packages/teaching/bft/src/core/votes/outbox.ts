@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
 import type { Log, LogCoreEffect, Position, StoredEffect } from "@coterie/log-engine";
+import type { NodeId } from "@coterie/ports";
 import type { Message } from "../../gen/bft.ts";
 import type { BftEffect } from "./evidence.ts";
 

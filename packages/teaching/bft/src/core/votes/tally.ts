@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/ports";
 import type { Vote } from "../../gen/bft.ts";
 import type { ValidatorSet } from "../validators.ts";
 

@@ -1,4 +1,5 @@
-import { type Chosen, chooseOptions, deleteOldest, OptionError } from "@coterie/node-kit";
+import { deleteOldest } from "@coterie/node-kit";
+import { type Chosen, chooseOptions, OptionError } from "@coterie/options";
 import { RefusedError } from "../../errors.ts";
 import { type HeaderChainOptions, headerChainTable } from "../../options.ts";
 import { ancestorOf, type ChainHeader, changeBetween, jumpFrom } from "./chain-header.ts";

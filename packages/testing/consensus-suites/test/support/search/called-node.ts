@@ -1,5 +1,5 @@
-import { demand } from "@coterie/test-support/search/search";
 import { earlyCampaignAt, postponedCampaignAt, rollCallAt } from "@coterie/replication/test/internals";
+import { demand } from "@coterie/test-support/search/search";
 import { MemberNode } from "./member-node.ts";
 
 const deadlines = {

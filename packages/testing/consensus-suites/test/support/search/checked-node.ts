@@ -1,7 +1,7 @@
 // A broken step of the safety proof seldom has consequences within one walk, so these checks look at the steps themselves.
 import { Configuration, EntryKind } from "@coterie/log-engine";
-import { demand } from "@coterie/test-support/search/search";
 import { HardState } from "@coterie/replication";
+import { demand } from "@coterie/test-support/search/search";
 import { ChangingNode } from "./changing-node.ts";
 import { endOf, isAhead, nameOf, termOf } from "./names.ts";
 import { lists, quorumsMeet, quorumsOf } from "./quorums.ts";

@@ -1,6 +1,7 @@
 // The steps of a founding or an adoption. A skipped step needs several lost folders at the right moments to show in a log.
-import { demand } from "@coterie/test-support/search/search";
+
 import { Standing } from "@coterie/replication/test/internals";
+import { demand } from "@coterie/test-support/search/search";
 import { CheckedNode } from "./checked-node.ts";
 
 const idsOf = ({ configuration: { voters, outgoing } }) => [...voters, ...outgoing].map(({ id }) => id);

@@ -1,8 +1,8 @@
 import { logStart, Recovery } from "@coterie/log-engine";
+import { defaultLeaderOptions, HardState } from "@coterie/replication";
+import { logIdOf, rollCallAt } from "@coterie/replication/test/internals";
 import { demand } from "@coterie/test-support/search/search";
 import { fixedRandom, SearchedNode } from "@coterie/test-support/search/searched-node";
-import { logIdOf, rollCallAt } from "@coterie/replication/test/internals";
-import { defaultLeaderOptions, HardState } from "@coterie/replication";
 import { recordsOf } from "../driven-cores.ts";
 import { nameOf, withoutData } from "./names.ts";
 import { quorumsOf } from "./quorums.ts";

@@ -1,6 +1,7 @@
 // The steps of the proofs for reads and leases. Each concerns one node and its own clock, so the walks need no common time.
-import { demand } from "@coterie/test-support/search/search";
+
 import { freshAt, leaseIndex } from "@coterie/replication/test/internals";
+import { demand } from "@coterie/test-support/search/search";
 import { FoundingNode } from "./founding-node.ts";
 import { campaigning, electionTimeoutMs } from "./member-node.ts";
 import { lists, mayCommit, mayElect, quorumsOf } from "./quorums.ts";

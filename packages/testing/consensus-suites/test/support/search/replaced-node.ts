@@ -1,7 +1,7 @@
 import { bootstrap, EntryKind } from "@coterie/log-engine";
 import { FirstEntry, firstEntryHeadBytes } from "@coterie/log-engine/internal";
-import { demand } from "@coterie/test-support/search/search";
 import { HardState } from "@coterie/replication";
+import { demand } from "@coterie/test-support/search/search";
 import { CalledNode } from "./called-node.ts";
 import { parseSurroundings } from "./histories.ts";
 import { markOf } from "./member-node.ts";

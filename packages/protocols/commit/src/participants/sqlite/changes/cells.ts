@@ -1,5 +1,5 @@
 // Carries stored values through JavaScript unchanged. A string could not hold invalid text.
-import { compareBytes } from "@coterie/node-kit";
+import { compareBytes } from "@coterie/ports";
 
 /** An integer, a real number, a blob, NULL, or the bytes of a text in hexadecimal. */
 export type Cell = bigint | number | Uint8Array | null | string;

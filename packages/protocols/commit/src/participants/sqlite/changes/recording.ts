@@ -1,5 +1,5 @@
-import { OptionError } from "@coterie/host";
 import { errorText } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
 import { getOrCreate } from "../../../core/maps.ts";
 import { type Connection, folded, quoted, type SqliteDatabase } from "../connection.ts";
 import { tokensOf } from "../tokens.ts";

@@ -1,4 +1,4 @@
-import { OptionError } from "@coterie/host";
+import { OptionError } from "@coterie/options";
 import { type Connection, quoted } from "../connection.ts";
 import { areSame, bind, type Cell, idOf, isSame } from "./cells.ts";
 import type { RowChange, TableChanges } from "./replay.ts";
