@@ -21,8 +21,8 @@ const excused = [
   "ledger/src/core/merkle/hashes.ts",
   "ledger/src/core/signatures/keys.ts",
 ];
-/** These packages run nothing on a host, so they have no core and no node. */
-const libraries = ["clocks", "crdt", "hashing"];
+/** These packages have no core and no node: they run nothing on a host, or only compose other protocols. */
+const libraries = ["clocks", "crdt", "hashing", "stack"];
 
 const manifestOf = (folder: string) => JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
 

@@ -1,5 +1,5 @@
 // The behavior of leaders and followers, to which Raft, Multi-Paxos and Zab each add an election.
-export type { ConsensusProtocol } from "./consensus-protocol.ts";
+export type { ConsensusProtocol, MessageBody } from "./consensus-protocol.ts";
 export { leaderIsAlive, restartElectionTimer } from "./core/election/election-timeout.ts";
 export { giveWay } from "./core/election/suspicion.ts";
 export { countVotes, hasVotedFor } from "./core/folders/counting.ts";

@@ -10,7 +10,7 @@ export const deployments: readonly PlantedBug[] = [
     "changed-replay-served",
     "serves another state than before its restart",
     `${digests}/replay-check.ts`,
-    { find: "if (!isAccepted && (stored.isEnforced || !followsQuery)) {", replace: "if (false) {" },
+    { find: "if (!isAccepted && !mayBeOfQuery) {", replace: "if (false) {" },
     100,
     suite,
   ),

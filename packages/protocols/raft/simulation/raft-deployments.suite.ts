@@ -1,6 +1,6 @@
-import { type BankMember, type Command, deploymentsSuite } from "@coterie/consensus-suites";
+import { type BankMember, type BankCommand, deploymentsSuite } from "@coterie/consensus-suites";
 import type { Suite } from "@coterie/simulation";
 import { tried } from "./raft.suite.ts";
 
 /** Raft with each kind of change to a state machine, and with mistaken ones. */
-export const suite: Suite<BankMember, Command> = deploymentsSuite(tried);
+export const suite: Suite<BankMember, BankCommand> = deploymentsSuite(tried);

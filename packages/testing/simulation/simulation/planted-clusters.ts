@@ -25,8 +25,8 @@ export const clusters: readonly PlantedBug[] = [
     "copy-never-taken-back",
     "rejects a node that has moved with its folder",
     "cluster-identity.ts",
-    "return theirs.copied\n",
-    "return false\n",
+    "return theirs.copied ? same(own)",
+    "return false ? same(own)",
   ),
   bug(
     "restart-forgets-cluster",

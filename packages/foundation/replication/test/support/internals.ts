@@ -1,5 +1,4 @@
 // Tests that need an election live with a protocol. They reach the parts of this package here.
-export type { MessageBody } from "../../src/consensus-protocol.ts";
 export { postponedCampaignAt } from "../../src/core/election/election-timeout.ts";
 export { earlyCampaignAt } from "../../src/core/election/suspicion.ts";
 export { withoutRecovery, withRecovery } from "../../src/core/fingerprint.ts";

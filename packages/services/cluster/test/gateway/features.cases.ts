@@ -27,7 +27,7 @@ test.serial("a feature covers exactly what the baseline does not have", async (t
   t.deepEqual(
     paths.filter((path) => !first.includes(path) && !covering(path)),
     [],
-    "Add a feature for these paths to features.ts in @coterie/client-protocol.",
+    "Add a feature for these paths to features.ts in @coterie/service-kit.",
   );
   t.deepEqual(
     first.filter((path) => !paths.includes(path) || covering(path)),

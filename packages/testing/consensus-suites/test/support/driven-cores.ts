@@ -13,15 +13,7 @@ import {
   sizeOf,
   type Written,
 } from "@coterie/log-engine";
-import {
-  defaultLeaderOptions,
-  HardState,
-  type LeaderCore,
-  type LeaderEffect,
-  type LeaderMessage,
-  type LeaderOptions,
-} from "@coterie/replication";
-import type { MessageBody } from "@coterie/replication/test/internals";
+import { defaultLeaderOptions, HardState, type LeaderCore, type LeaderEffect, type LeaderMessage, type LeaderOptions, type MessageBody } from "@coterie/replication";
 
 type Effect<Body> = LogCoreEffect<LeaderMessage<Body>, LeaderEffect>;
 
