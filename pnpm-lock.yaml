@@ -842,7 +842,7 @@ importers:
         specifier: workspace:^
         version: link:../protocols/hashing
       '@coterie/host':
-        specifier: workspace:*
+        specifier: workspace:^
         version: link:../foundation/host
       '@coterie/ledger':
         specifier: workspace:^
@@ -857,13 +857,13 @@ importers:
         specifier: workspace:^
         version: link:../teaching/mutex
       '@coterie/node-kit':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../foundation/node-kit
       '@coterie/objects':
         specifier: workspace:^
         version: link:../services/objects
       '@coterie/options':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../foundation/options
       '@coterie/outbox':
         specifier: workspace:^

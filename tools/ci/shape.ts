@@ -9,7 +9,6 @@
 import { existsSync, globSync, readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { projectFolders, root } from "../launch/projects.mjs";
-import { mainFilesOf } from "./runner/projects.ts";
 
 const needed = ["core", "node", "options.ts", "errors.ts", "index.ts"];
 const impure = /from "(?:node:|@coterie\/storage|@coterie\/transport|(?:\.\.\/)+node\/)/;
@@ -72,7 +71,9 @@ function testFaultsOf(folder: string): string[] {
     if (hasCases && !all.includes(`/${basename(file)}"`)) return [`no test file imports ${file}`];
     if (
       file.endsWith(".trial.ts") &&
-      !Object.values(manifestOf(folder).scripts).join().includes(basename(file))
+      !Object.values(manifestOf(folder).scripts ?? {})
+        .join()
+        .includes(basename(file))
     )
       return [`no script, such as "trials", runs ${file}`];
     if (isOfTypes && !configs.some((config) => config.includes("test/**/*.types.ts")))
@@ -83,12 +84,6 @@ function testFaultsOf(folder: string): string[] {
   });
 }
 
-/** AVA would ignore a file that was renamed. */
-const missingMainFilesOf = (project: string): string[] =>
-  mainFilesOf(project)
-    .filter((file) => !existsSync(join(root, project, file)))
-    .map((file) => `the script "test:main" names ${file}, which does not exist`);
-
 let found = 0;
 for (const project of projectFolders()) {
   const folder = join(root, project);
@@ -96,7 +91,6 @@ for (const project of projectFolders()) {
     ...(isProtocol(project) ? faultsOf(folder) : []),
     ...impureFilesOf(project),
     ...testFaultsOf(folder),
-    ...missingMainFilesOf(project),
   ]) {
     console.error(`shape: ${project}: ${fault}`);
     found++;

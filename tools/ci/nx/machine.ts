@@ -11,7 +11,7 @@ const named = new Set(
 );
 const variables = Object.entries(process.env).filter(
   ([name]) =>
-    (named.has(name) || /^COTERIE_|^(NODE_OPTIONS|TEST_FILES)$/.test(name)) &&
+    (named.has(name) || /^COTERIE_|^(NODE_OPTIONS|TEST_REPEATS)$/.test(name)) &&
     !/^(PATH|COTERIE_TEST_RUN)$/.test(name),
 );
 

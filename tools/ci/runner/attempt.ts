@@ -10,16 +10,22 @@ export interface Report {
   failed: number;
   skipped: readonly string[];
   readonly output: readonly string[];
+  readonly exitCode: number;
   readonly failedFiles: readonly FailedFile[];
+  /** Whether this attempt has failed, even if a repeat has made up for it. */
+  hasFailed?: boolean;
+  /** What this attempt repeats. */
+  readonly repeats?: string;
 }
 
 export async function attempt(name: string, command: Command, place: Place = {}): Promise<Report> {
   const tally = new Tally();
   const start = performance.now();
+  const exitCode = await run(command, place, (line) => tally.read(line));
   // A command that counts no tests, or fails without a failed test, counts as one test.
-  if ((await run(command, place, (line) => tally.read(line))) !== 0) tally.failed ||= 1;
+  if (exitCode !== 0) tally.failed ||= 1;
   else if (tally.skipped.length === 0) tally.passed ||= 1;
-  return { name, seconds: (performance.now() - start) / 1_000, ...tally, failedFiles: [] };
+  return { name, seconds: (performance.now() - start) / 1_000, ...tally, exitCode, failedFiles: [] };
 }
 
 /** Runs AVA. Of `args`, those that end in `.ts` are the test files. */

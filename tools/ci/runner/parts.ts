@@ -1,12 +1,9 @@
 // The parts of `.ci/run --all`. Each can run alone, and must take at most half an hour on two CPUs.
-import { packageFolders, projectFolders } from "../../launch/projects.mjs";
-import type { Results } from "./results.ts";
-import { runTests } from "./run-tasks.ts";
-import { installEach, installTogether, runTrials, tryPlatforms } from "./trials.ts";
+import { basename } from "node:path";
 
 /** The gate tests these packages at full depth, and installs their tarballs. */
-const protocolPackages = "clocks crdt hashing gossip commit raft paxos transport host log-engine".split(" ");
-const protocolFolders = protocolPackages.map((name) => packageFolders().get(name)!);
+export const gatePackages: readonly string[] =
+  "clocks crdt hashing gossip commit raft paxos transport host log-engine replication".split(" ");
 
 /** A project belongs to the first part whose pattern matches its folder. The last pattern matches all. */
 const patterns: Readonly<Record<string, RegExp>> = {
@@ -17,39 +14,23 @@ const patterns: Readonly<Record<string, RegExp>> = {
   tools: /^/,
 };
 
-/** The projects whose slow tests and trials a part runs. */
-export const projectsOf = (part: string): string[] =>
-  projectFolders().filter(
-    (folder) => Object.keys(patterns).find((one) => patterns[one]!.test(folder)) === part,
-  );
+/** A project's nx tags, which name the parts that run its slow tests and its trials. */
+export const tagsOf = (folder: string): string[] => [
+  `part:${Object.keys(patterns).find((part) => patterns[part]!.test(folder))}`,
+  ...(folder.startsWith("packages/") && gatePackages.includes(basename(folder)) ? ["part:gate"] : []),
+];
 
-/** A part expects the generated code, the build, and the programs of `.ci/install`. */
-type Part = (results: Results) => Promise<void>;
-
-const isPrepared = ["--excludeTaskDependencies"];
-
-async function gate(results: Results): Promise<void> {
-  await runTests(results, "short", projectFolders(), isPrepared);
-  await runTests(results, "full", protocolFolders, isPrepared);
-  await installTogether(results, protocolPackages);
-}
-
-async function testInFull(results: Results, projects: readonly string[]): Promise<void> {
-  const beyondGate = projects.filter((folder) => !protocolFolders.includes(folder));
-  await runTests(results, "full", beyondGate, isPrepared);
-  await runTrials(results, projects);
-}
-
-async function tarballs(results: Results): Promise<void> {
-  await installEach(results);
-  await tryPlatforms(results);
-}
-
-export const parts: ReadonlyMap<string, Part> = new Map<string, Part>([
-  ["gate", gate],
-  ...Object.keys(patterns).map((name): [string, Part] => [
-    name,
-    (results: Results) => testInFull(results, projectsOf(name)),
-  ]),
-  ["tarballs", tarballs],
-]);
+/** The arguments of each call of nx. `nx affected` has no `--projects`, so these exclude all other projects. */
+export const parts: Readonly<Record<string, readonly string[]>> = {
+  gate: ["-t test", "-t test -c full --exclude=*,!tag:part:gate", "-t install-together"],
+  ...Object.fromEntries(
+    Object.keys(patterns).map((part) => [
+      part,
+      [
+        `-t test -c full --exclude=*,!tag:part:${part},tag:part:gate`,
+        `-t trials backup generated --exclude=*,!tag:part:${part}`,
+      ],
+    ]),
+  ),
+  tarballs: ["-t tarballs"],
+};

@@ -63,7 +63,7 @@ const node = (args, env = {}) =>
   execFileSync(process.execPath, args, { cwd: root, encoding: "utf8", env: { ...process.env, ...env } });
 
 test("nx hashes the dependencies, the messages and the borrowed files of a project's tests [slow]", (t) => {
-  const show = ["show", "target", "inputs", "@coterie/store:check", "--json"];
+  const show = ["show", "target", "inputs", "@coterie/store:test", "--json"];
   const { files } = JSON.parse(node(["node_modules/nx/dist/bin/nx.js", ...show]));
   for (const file of [
     "pnpm-lock.yaml",

@@ -1,5 +1,4 @@
 import "./fields.cases.ts";
-import "./hooks.cases.ts";
 import "./sessions.cases.ts";
 import "./store.cases.ts";
 import "./values.cases.ts";

@@ -3,7 +3,6 @@ import test from "ava";
 import { suite } from "../simulation/crdt-sync.suite.ts";
 import "./server/storage/damage.simulation.cases.ts";
 import "./server/storage/journal-bound.cases.ts";
-import "./server/documents/documents.simulation.cases.ts";
 import "./history/history.simulation.cases.ts";
 import "./server/operations-faults.simulation.cases.ts";
 import "./server/documents/open-documents.simulation.cases.ts";

@@ -8,7 +8,6 @@ import "./kademlia/kademlia.simulation.cases.ts";
 import "./multicast/multicast.simulation.cases.ts";
 import "./rebalancing/absences.simulation.cases.ts";
 import "./rebalancing/survival.simulation.cases.ts";
-import "./node/table.simulation.cases.ts";
 import "./rebalancing/recovery.simulation.cases.ts";
 import "./rebalancing/stand-in.simulation.cases.ts";
 import "./node/reopened.simulation.cases.ts";

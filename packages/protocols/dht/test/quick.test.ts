@@ -7,7 +7,6 @@ import "./drawings.cases.ts";
 import "./chord/golden.cases.ts";
 import "./identifiers.cases.ts";
 import "./kademlia/kademlia-parts.cases.ts";
-import "./multicast/multicast.cases.ts";
 import "./node/overlay-nodes.cases.ts";
 import "./rebalancing/handover.cases.ts";
 import "./rebalancing/rebalancing.cases.ts";

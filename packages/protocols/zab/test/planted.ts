@@ -6,7 +6,7 @@ export const planted = [
     file: "src/core/discovery.ts",
     find: "granted && !knowsMore",
     replace: "granted",
-    test: "test/quick.test.ts",
+    test: "test/main.test.ts",
   },
   {
     name: "epoch-promised-twice",
@@ -14,6 +14,6 @@ export const planted = [
     file: "src/core/discovery.ts",
     find: "hasVotedFor(s, from) || (s.vote === null && s.leader === null)",
     replace: "true",
-    test: "test/quick.test.ts",
+    test: "test/main.test.ts",
   },
 ];

@@ -15,7 +15,6 @@ import "./storage/disk-machine.cases.ts";
 import "./amqp/encodings.cases.ts";
 import "./amqp091/handshakes.cases.ts";
 import "./cluster/incarnations.cases.ts";
-import "./machine.cases.ts";
 import "./model.cases.ts";
 import "./mqtt/mqtt-connections.cases.ts";
 import "./mqtt/mqtt-dots.cases.ts";

@@ -4,7 +4,6 @@ import "./amqp1/amqp1.cases.ts";
 import "./storage/damage.cases.ts";
 import "./conversion.cases.ts";
 import "./run/page.cases.ts";
-import "./server.cases.ts";
 import "./amqp/types.cases.ts";
 import "./panels.cases.ts";
 import "./access/admin.cases.ts";

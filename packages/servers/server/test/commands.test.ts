@@ -4,5 +4,4 @@ import "./gateway.cases.ts";
 import "./installation.cases.ts";
 import "./listener-drain.cases.ts";
 import "./lock.cases.ts";
-import "./operating.cases.ts";
 import "./outages.cases.ts";

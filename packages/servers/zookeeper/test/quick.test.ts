@@ -7,7 +7,6 @@ import "./jute.cases.ts";
 import "./core/known-bugs.cases.ts";
 import "./access/logins.cases.ts";
 import "./members/member-changes.cases.ts";
-import "./core/model.cases.ts";
 import "./monitoring/monitoring.cases.ts";
 import "./run/plan.cases.ts";
 import "./watches/reads.cases.ts";

@@ -6,5 +6,4 @@ import "./problems/work-problems.cases.ts";
 import "./jobs/middleware.cases.ts";
 import "./jobs/workers.cases.ts";
 import "./jobs/run-jobs.cases.ts";
-import "./testing/whole-application.cases.ts";
 import "./jobs/vocabulary.cases.ts";

@@ -8,7 +8,6 @@ import "./locks/http-locks.simulation.cases.ts";
 import "./faults/interrupted.simulation.cases.ts";
 import "./faults/leftovers.simulation.cases.ts";
 import "./locks/lock-list.simulation.cases.ts";
-import "./locks/locks.simulation.cases.ts";
 import "./locks/mixed-callers.simulation.cases.ts";
 import "./names.simulation.cases.ts";
 import "./faults/operations-faults.simulation.cases.ts";

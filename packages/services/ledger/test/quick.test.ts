@@ -5,7 +5,6 @@ import "./close.cases.ts";
 import "./faults/failures.cases.ts";
 import "./formats.cases.ts";
 import "./signatures/key-change.cases.ts";
-import "./ledger.cases.ts";
 import "./memory.cases.ts";
 import "./merkle.cases.ts";
 import "./witnesses/ml-dsa.cases.ts";

@@ -1,9 +1,7 @@
 import "./calls/sessions.cases.ts";
-import "./calls/calls.cases.ts";
 import "./calls/calls.types.ts";
 import "./values/values.cases.ts";
 import "./values/values.types.ts";
-import "./workflows/workflows.cases.ts";
 import "./workflows/endings.cases.ts";
 import "./calls/arguments.cases.ts";
 import "./calls/caller.cases.ts";

@@ -16,7 +16,6 @@ import "./faults/leftovers.simulation.cases.ts";
 import "./old-follower.simulation.cases.ts";
 import "./faults/operations-faults.simulation.cases.ts";
 import "./operations.simulation.cases.ts";
-import "./delivery/queues.simulation.cases.ts";
 import "./retries/retries.simulation.cases.ts";
 import "./puts/rules.simulation.cases.ts";
 import "./faults/suite.simulation.cases.ts";

@@ -17,7 +17,6 @@ import "./watches/restored.simulation.cases.ts";
 import "./shards/pages.simulation.cases.ts";
 import "./shards/new-shards.simulation.cases.ts";
 import "./writes/reserved.simulation.cases.ts";
-import "./store.simulation.cases.ts";
 import "./writes/rules.simulation.cases.ts";
 import "./suite.simulation.cases.ts";
 import "./writes/turns.simulation.cases.ts";

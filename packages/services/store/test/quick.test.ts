@@ -22,7 +22,6 @@ import "./shards/rebalancing.cases.ts";
 import "./reserve.cases.ts";
 import "./shards/sharding.cases.ts";
 import "./watches/sleeping.cases.ts";
-import "./keyspace/state.cases.ts";
 import "./keyspace/steps.cases.ts";
 import "./encoding/stored.cases.ts";
 import "./encoding/templates.cases.ts";

@@ -3,4 +3,3 @@ import "./assignment/assigned.simulation.cases.ts";
 import "./working/closing.simulation.cases.ts";
 import "./faults/day.simulation.cases.ts";
 import "./faults/interrupted.simulation.cases.ts";
-import "./tasks.simulation.cases.ts";

@@ -1,6 +1,5 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./core/block-fetcher.cases.ts";
-import "./core/chain-core.cases.ts";
 import "./core/chain-network.cases.ts";
 import "./core/draw-chain.cases.ts";
 import "./headers/difficulty.cases.ts";

@@ -1,6 +1,5 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./local-transport/busy-polling.cases.ts";
-import "./collectives.cases.ts";
 import "./communicators.cases.ts";
 import "./core/core.cases.ts";
 import "./core/deadlock-detector.cases.ts";

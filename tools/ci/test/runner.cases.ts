@@ -5,11 +5,12 @@ import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { projectFolders } from "../../launch/projects.mjs";
 import { failedFiles } from "../runner/failed-files.ts";
-import { parts, projectsOf } from "../runner/parts.ts";
-import { Results } from "../runner/results.ts";
+import { parts, tagsOf } from "../runner/parts.ts";
 import { isListedSkip } from "../runner/skips.ts";
+import { Steps } from "../runner/steps.ts";
+import { summary } from "../runner/summary.ts";
 import { cutMark, Tally } from "../runner/tally.ts";
-import { failedPackages, failedPlatformChecks } from "../runner/trials.ts";
+import { failedPackages, failedPlatformChecks } from "../runner/workspace-tasks.ts";
 
 const url = (specifier) => JSON.stringify(import.meta.resolve(specifier));
 const preamble = `
@@ -22,7 +23,7 @@ const preamble = `
   }
   const failsOnce = (title) => test(title, (t) => t.true(isRepeat(title)));
 `;
-const lenient = { mayRepeat: true, maySkip: () => true, isVerbose: false, print() {} };
+const lenient = { mayRepeat: true, print() {} };
 
 /** Runs a project with these test files. `twice` names what has run twice. */
 async function runProject(t, files, rules = {}, env = {}) {
@@ -32,12 +33,14 @@ async function runProject(t, files, rules = {}, env = {}) {
   writeFileSync(join(cwd, "ava.config.js"), `export { default } from ${url("../../../ava.config.js")};`);
   for (const [name, code] of Object.entries(files))
     writeFileSync(join(cwd, `test/${name}.test.ts`), preamble + code);
-  const results = new Results({ ...lenient, ...rules });
+  const steps = new Steps({ ...lenient, ...rules });
   const args = Object.keys(files).map((name) => `test/${name}.test.ts`);
-  await results.tests("tiny", args, { cwd, env });
-  await results.repeatFailures();
+  await steps.tests("tiny", args, { cwd, env });
   const runs = readFileSync(join(cwd, "runs"), "utf8").trim().split("\n");
-  return { ...results.summary(), twice: runs.filter((name, i) => runs.indexOf(name) < i).sort() };
+  return {
+    ...summary(steps.reports, rules.maySkip),
+    twice: runs.filter((name, i) => runs.indexOf(name) < i).sort(),
+  };
 }
 
 test("each failed file runs once more, unless it is a simulation [slow]", async (t) => {
@@ -97,14 +100,9 @@ test("a short run prints one line for a project, and ends with its skips", async
   const lines = [];
   const print = (line) => lines.push(line);
   const short = await runProject(t, { a }, { print }, { TEST_DEPTH: "short" });
-  t.regex(lines.join("\n"), /^✔ tiny: 1 passed, 2 skipped \(\d+ s\)$/);
+  t.regex(lines.filter((line) => line.startsWith("✔")).join("\n"), /^✔ tiny: 1 passed, 2 skipped \(\d+ s\)$/);
   t.regex(short.text, /\n2 skipped:\n {2}2 without etcd\n/);
-  const full = await runProject(
-    t,
-    { a },
-    { print, isVerbose: true, mayRepeat: false },
-    { TEST_DEPTH: "full" },
-  );
+  const full = await runProject(t, { a }, { print, mayRepeat: false }, { TEST_DEPTH: "full" });
   t.regex(lines.join("\n"), /✔ search of 100/);
   t.regex(full.text, /the sweep has run.*\n1 passed, 1 failed$/s);
 });
@@ -118,16 +116,14 @@ test.runIf(getPriority() < 10)("only simulations run at a lower priority", async
 });
 
 test("a step with real processes gets one counted repeat, and a plain check none", async (t) => {
-  const results = new Results(lenient);
+  const steps = new Steps(lenient);
   const command = [process.execPath, "-p", "process.exitCode = process.argv[1] ? 0 : 1; 'part'"];
-  await results.realCheck("flaky", command, {}, (output) => output.match(/part/));
-  await results.repeatFailures();
-  t.true(results.summary().hasPassed);
-  t.regex(results.summary().text, /flaky failed at first:\npart/);
-  await results.realCheck("broken", command, {});
-  await results.check("plain", command);
-  await results.repeatFailures();
-  t.deepEqual(results.summary().text.split("\n").slice(-4), [
+  await steps.realCheck("flaky", command, {}, (output) => output.match(/part/));
+  t.true(summary(steps.reports).hasPassed);
+  t.regex(summary(steps.reports).text, /flaky failed at first:\npart/);
+  await steps.realCheck("broken", command, {});
+  await steps.check("plain", command);
+  t.deepEqual(summary(steps.reports).text.split("\n").slice(-4), [
     "2 repeated:",
     "  flaky part (the repeat passed)",
     "  broken (the repeat failed)",
@@ -144,9 +140,15 @@ test("the repeat of a slow step selects what has failed, if the step came to its
 });
 
 test("each project is in one part, and the workflows run all parts", (t) => {
-  t.deepEqual([...parts.keys()].flatMap(projectsOf).sort(), projectFolders().sort());
+  for (const folder of projectFolders()) {
+    const [own, ...others] = tagsOf(folder).filter((tag) => tag !== "part:gate");
+    t.true(
+      others.length === 0 && parts[own.slice("part:".length)].every((call) => call.includes(`!tag:${own}`)),
+      folder,
+    );
+  }
   for (const file of ["../../../.github/workflows/ci.yml", "../../../.github/workflows/nightly.yml"]) {
     const [, listed] = /part: \[(.*)\]/.exec(readFileSync(new URL(file, import.meta.url), "utf8"));
-    t.deepEqual(listed.split(", "), [...parts.keys()]);
+    t.deepEqual(listed.split(", "), Object.keys(parts));
   }
 });

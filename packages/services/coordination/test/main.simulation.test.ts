@@ -1,0 +1,2 @@
+// The tests of the main job. A plain `npm test` runs only the files named main.
+import "./locks/locks.simulation.cases.ts";
