@@ -93,7 +93,7 @@ const contents: readonly Item[] = [
     group(
       lookUp,
       ["conventions", "writing-tests", "test-techniques", "releasing", "internals", "security", "readme"],
-      group("Tools", "tools", "apps/docs", "tools/*"),
+      group("Tools", "tools", "apps/docs", "tools/*", "tools/e2e/*"),
     ),
   ),
 ];

@@ -81,6 +81,8 @@ test("the index of the tools lists all their folders", (t) => {
   const names = new Set(filesMatching("tools/*/*.*").map((file) => file.split("/")[1]));
   t.true(names.has("launch"));
   for (const name of names) t.true(read("tools/README.md").includes(`- [${name}](${name}): `), name);
+  for (const name of filesMatching("tools/e2e/*/package.json").map((file) => file.split("/")[2]))
+    t.true(read("tools/README.md").includes(`- [${name}](e2e/${name}): `), name);
 });
 
 test("a new guide is reported, and a new package or a new page of a package is listed automatically", (t) => {

@@ -20,7 +20,10 @@ test("a wrong dependency is refused, with the rule that it breaks", (t) => {
     ["services/store", "dependencies", "testing/simulation", /development dependency/],
     ["protocols/raft", "peerDependencies", "testing/simulation", /optional peer/],
     ["services/ledger", "dependencies", "teaching/bft", /only apps/],
-    ["protocols/raft", "dependencies", "protocols/paxos", /do not import each other/],
+    ["protocols/paxos", "dependencies", "protocols/raft", /do not import each other/],
+    ["protocols/gossip", "dependencies", "foundation/host", /runs on any Host/],
+    ["protocols/raft", "devDependencies", "services/service-kit", /services is above the layer protocols/],
+    ["foundation/host", "dependencies", "services/service-kit", /services is above the layer foundation/],
     ["teaching/bft", "dependencies", "protocols/raft", /do not import each other/],
   ])
     t.regex(about(from, kind, to), rule, `${from} on ${to}`);
@@ -30,7 +33,9 @@ test("lower layers, basic protocols, and what only tests use are allowed", (t) =
   for (const [from, kind, to] of [
     ["services/store", "dependencies", "protocols/raft"],
     ["services/tasks", "dependencies", "services/queue"],
-    ["protocols/paxos", "dependencies", "protocols/raft"],
+    ["protocols/paxos", "dependencies", "foundation/replication"],
+    ["protocols/paxos", "devDependencies", "foundation/host"],
+    ["services/store", "devDependencies", "tools/e2e/nodes"],
     ["teaching/mutex", "dependencies", "protocols/clocks"],
     ["protocols/commit", "devDependencies", "protocols/raft"],
     ["foundation/storage", "devDependencies", "tools/bench"],

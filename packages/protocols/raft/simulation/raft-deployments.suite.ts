@@ -1,4 +1,4 @@
-import { type BankMember, type BankCommand, deploymentsSuite } from "@coterie/consensus-suites";
+import { type BankCommand, type BankMember, deploymentsSuite } from "@coterie/consensus-suites";
 import type { Suite } from "@coterie/simulation";
 import { tried } from "./raft.suite.ts";
 

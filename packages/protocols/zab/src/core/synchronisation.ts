@@ -5,7 +5,7 @@ import type { State } from "./state.ts";
 
 // Phase 2: the leader makes its followers' histories equal to its own and appends its first transaction, NEWLEADER. Once a
 // quorum has this transaction on disk, everything before it is committed, and the leader accepts proposals (`mayPropose`).
-// Phase 3, broadcast, is the normal replication of a log with a leader (`replication.ts` in `@coterie/raft`).
+// Phase 3, broadcast, is the normal replication of a log with a leader (`replication.ts` in `@coterie/replication`).
 
 /**
  * The last index up to which a follower's history equals the leader's. All entries of an epoch come from one leader, in the

@@ -1,5 +1,5 @@
-import type { Host } from "@coterie/host";
 import { hastenFirstElection, presumeVersion } from "@coterie/log-engine";
+import type { Host } from "@coterie/node-kit";
 import { firstRevisionAt } from "../backup/ownership/policy.ts";
 import { clusterRecord, founding, type RecordLog } from "../core/record.ts";
 import { restoredCounts } from "../core/shard-nodes.ts";

@@ -13,7 +13,15 @@ import {
   sizeOf,
   type Written,
 } from "@coterie/log-engine";
-import { defaultLeaderOptions, HardState, type LeaderCore, type LeaderEffect, type LeaderMessage, type LeaderOptions, type MessageBody } from "@coterie/replication";
+import {
+  defaultLeaderOptions,
+  HardState,
+  type LeaderCore,
+  type LeaderEffect,
+  type LeaderMessage,
+  type LeaderOptions,
+  type MessageBody,
+} from "@coterie/replication";
 
 type Effect<Body> = LogCoreEffect<LeaderMessage<Body>, LeaderEffect>;
 
