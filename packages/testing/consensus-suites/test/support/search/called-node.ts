@@ -42,7 +42,7 @@ export class CalledNode extends MemberNode {
     );
     const own = [
       ...[intake?.appends === false ? "relieve" : "crowd", held ? "release" : "hold"],
-      ...["localRead", "elect", "inspect", "leaveJoint", "suspect", "oversleep"],
+      ...["localRead", "elect", "inspect", "leaveJoint", "suspect", "oversleep", "refuseForwarded"],
       ...[..."abc"].filter((id) => id !== this.id).flatMap((id) => [`peer ${id} lost`, `peer ${id} back`]),
       ...this.transfers.map((to) => `failTransfer ${to}`),
     ];
@@ -151,6 +151,10 @@ export class CalledNode extends MemberNode {
   release() {
     this.reach("request outlasts its term", this.core.s.held.requests[0]?.[0] < this.core.s.term);
     this.core.releaseProposals(this.now);
+  }
+
+  refuseForwarded() {
+    this.core.refuseForwarded();
   }
 
   elect() {

@@ -36,6 +36,12 @@ const scopes = {
     lost: /heartbeatResponse|b>|>b/,
     situations: ["request outlasts its term", "command is committed"],
   },
+  "closing-leader": {
+    prepare: first.stableLeader,
+    budgets: { "propose c": 1, "refuseForwarded a": 1, "stall a": 1 },
+    lost: /heartbeat|b>|>b/,
+    situations: ["command is committed"],
+  },
   "forwarded-again": {
     prepare: first.stableLeader,
     budgets: { "propose c": 1, "timeout c": 1, "withdraw c": 1, "stall c": 1 },
