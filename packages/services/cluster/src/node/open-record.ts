@@ -1,5 +1,4 @@
 import { hastenFirstElection, presumeVersion } from "@coterie/log-engine";
-import type { Host } from "@coterie/node-kit";
 import { firstRevisionAt } from "../backup/ownership/policy.ts";
 import { clusterRecord, founding, type RecordLog } from "../core/record.ts";
 import { restoredCounts } from "../core/shard-nodes.ts";
@@ -55,13 +54,4 @@ async function noteRestore({ host, origin, counts, signal }: RecordParts, record
   if (table) await record.propose({ type: "restoreTokens", table }, { signal, timeoutMs: 2 ** 30 });
   if (origin.restored)
     await origin.update({ restored: undefined, restoredTokens: undefined, restoredCounts: undefined });
-}
-
-/** Writes into the record that all folders are copies, which may lack writes. A member knows that once the group has a leader. */
-export async function noteAdoption(host: Host, record: RecordLog, signal: AbortSignal): Promise<void> {
-  const { continuesFromCopy, historyId: history = "" } = record.inspect();
-  if (!host.restoredAt || !continuesFromCopy) return;
-  const { jump } = await record.read(null, { consistency: "stale" });
-  const to = Math.max(firstRevisionAt(host.clock.wall()), jump?.to ?? 0);
-  await record.propose({ type: "jump", to, history }, { signal, timeoutMs: 2 ** 30 });
 }

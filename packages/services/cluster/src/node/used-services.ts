@@ -8,12 +8,12 @@ import { finishReplay } from "../backup/restore/replay.ts";
 import { type ClusterRecord, founding, type RecordLog } from "../core/record.ts";
 import type { ShardCounts } from "../core/shard-nodes.ts";
 import { problemsOf } from "../problems/problem-watch.ts";
+import { noteAdoption } from "../recovery/number-jump.ts";
 import { demandKnownServices, type ServiceList } from "../services/list.ts";
 import { checkOpening } from "../services/options.ts";
 import { patienceMs, warnOfNoLeader } from "./founding/first-start.ts";
 import type { Origin } from "./founding/origin.ts";
 import type { NodeLife } from "./node-life.ts";
-import { noteAdoption } from "./open-record.ts";
 import type { Founding, OpenServices } from "./open-services.ts";
 import type { QuotaKeeper } from "./quota/quota-keeper.ts";
 

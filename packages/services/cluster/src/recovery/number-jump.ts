@@ -1,5 +1,6 @@
 import { errorText, type Host, StoppedError, sleep, withoutContext } from "@coterie/node-kit";
 import type { Group } from "@coterie/service-kit/internal/node";
+import { firstRevisionAt } from "../backup/ownership/policy.ts";
 import type { RecordLog } from "../core/record.ts";
 import { groupsOf } from "../core/shard-nodes.ts";
 import type { ServiceDescription } from "../services/description.ts";
@@ -66,4 +67,13 @@ export class NumberJump implements Disposable {
   [Symbol.dispose](): void {
     this.#closed.abort(new StoppedError("The node was closed."));
   }
+}
+
+/** Writes into the record that all folders are copies, which may lack writes. A member knows that once the group has a leader. */
+export async function noteAdoption(host: Host, record: RecordLog, signal: AbortSignal): Promise<void> {
+  const { continuesFromCopy, historyId } = record.inspect();
+  if (!host.restoredAt || !continuesFromCopy) return;
+  const { jump } = await record.read(null, { consistency: "stale" });
+  const to = Math.max(firstRevisionAt(host.clock.wall()), jump?.to ?? 0);
+  await record.propose({ type: "jump", to, history: String(historyId) }, { signal, timeoutMs: 2 ** 30 });
 }
