@@ -87,10 +87,13 @@ test("a command is bundled, old chunks are removed, and the files of tsc stay", 
 
 test("every entry of every package has a bundle, and its build writes it", (t) => {
   for (const folder of packageFolders().values()) {
-    const { name, exports, scripts } = publishedManifest(
-      readFileSync(join(root, folder, "package.json"), "utf8"),
-    );
-    if (name === "coterie" || name === "@coterie/client") continue;
+    const {
+      name,
+      exports,
+      scripts,
+      private: isPrivate,
+    } = publishedManifest(readFileSync(join(root, folder, "package.json"), "utf8"));
+    if (isPrivate || name === "coterie" || name === "@coterie/client") continue;
     t.regex(scripts.build, /tools\/bundle\/main\.ts/, name);
     for (const [path, target] of Object.entries<Record<string, string>>(exports)) {
       if (path === "./package.json") continue;

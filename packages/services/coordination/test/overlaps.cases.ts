@@ -128,7 +128,8 @@ test("a barrier for more nodes than a page holds opens for the last node, and no
   const { files } = member();
   await writeMany(files, "/barriers/start", 1_000);
   // This member has no session for ephemeral files.
-  const write = files.write.bind(files);
+  const [write, read] = [files.write.bind(files), files.read.bind(files)];
+  files.read = async (...args) => ({ ...(await read(...args)), isEphemeral: true });
   // A node that writes its file again and again must not block the test.
   let writes = 0;
   files.write = (path, content, options) =>
