@@ -45,7 +45,7 @@ export interface SnapshotsParts {
   readonly failed: (error: Error) => void;
   /** Called when a member asks for a snapshot that includes `index`. */
   readonly requested: (from: NodeId, index: number) => void;
-  readonly repair: Pick<Repair, "isActive" | "wants" | "received">;
+  readonly repair: () => Pick<Repair, "isActive" | "wants" | "received">;
   readonly noRoom?: ReceiverParts["noRoom"];
 }
 
@@ -143,7 +143,7 @@ export class Snapshots {
         );
       },
       isNeeded: (meta, from) =>
-        parts.repair.wants(from, meta) ||
+        parts.repair().wants(from, meta) ||
         // During a repair, several members may be sending. The leader's snapshot is the only one that the log may need.
         (meta.index > core.inspection.commitIndex &&
           (!this.#asked.has(from) || from === core.inspection.leader)),
@@ -153,16 +153,18 @@ export class Snapshots {
         const { leader, commitIndex } = core.inspection;
         // A leader's log must not be replaced. The sender tries again, and by then the entries are committed or the leader has changed.
         const isEarly =
-          (parts.repair.isActive || protocol.trustsMembers) && leader === host.id && meta.index > commitIndex;
+          (parts.repair().isActive || protocol.trustsMembers) &&
+          leader === host.id &&
+          meta.index > commitIndex;
         hadSnapshot = store.latest !== null;
         return store.isWriting || isEarly ? null : store.receive(meta);
       },
       install: (from, meta, origin) => {
         const { leader, commitIndex } = core.inspection;
-        const isForLog = !parts.repair.isActive || (leader !== host.id && meta.index > commitIndex);
+        const isForLog = !parts.repair().isActive || (leader !== host.id && meta.index > commitIndex);
         if (isForLog) core.install(from, meta, host.clock.now(), origin);
         parts.touch();
-        if (store.latest) parts.repair.received(store.latest);
+        if (store.latest) parts.repair().received(store.latest);
       },
     });
     this.#channel.receive((from, message) => {
@@ -285,7 +287,7 @@ export class Snapshots {
     // The member has returned in another role. The core asks again once the useless transfer has ended.
     if (running && running.hasState !== hasState) running.sender.stop();
     if (running) return;
-    if (hasState && (this.#parts.isWitness || this.#parts.repair.isActive)) return this.#failIn(to, soonMs);
+    if (hasState && (this.#parts.isWitness || this.#parts.repair().isActive)) return this.#failIn(to, soonMs);
     if (this.#senders.size >= this.#opened.limits.snapshotTransfersMax) {
       this.#queue.set(to, hasState);
       return;

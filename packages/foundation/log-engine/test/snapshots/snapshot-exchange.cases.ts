@@ -64,7 +64,7 @@ class Leader {
       },
       {
         core: { inspection: { term: 1, leader: "a", log }, transferred: (...args) => this.onEnd(...args) },
-        ...{ touch() {}, served() {}, failed: fail, repair: { isActive: false } },
+        ...{ touch() {}, served() {}, failed: fail, repair: () => ({ isActive: false }) },
         latest: () => ({ index: this.applied }),
         capture: async () => {
           assert.ok(!this.isCopying, "two copies are made at once");

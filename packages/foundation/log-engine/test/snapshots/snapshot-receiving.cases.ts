@@ -61,11 +61,11 @@ async function member({ leader = "a", repair, holds, disk = memoryDisk(), histor
       ...{ core, touch() {}, served() {}, failed: fail, latest: () => self.position ?? null, isWitness },
       reported: (_from, report) => Object.assign(self, { report }),
       requested: (from, index) => snapshots.offer(from, index),
-      repair: {
+      repair: () => ({
         isActive: !!repair,
         wants: () => repair === "wants",
         received: () => repair && done.push("repairs"),
-      },
+      }),
     },
   );
   /** Delivers the bytes from `offset` to `end`. */

@@ -19,13 +19,17 @@ export interface StateChecksParts {
 export class StateChecks {
   readonly #opened: OpenedLog;
   readonly #parts: StateChecksParts;
-  readonly #endScrub: Cancel | undefined;
+  #endScrub: Cancel | undefined;
   #isStopped = false;
 
   constructor(opened: OpenedLog, parts: StateChecksParts) {
     this.#opened = opened;
     this.#parts = parts;
-    this.#endScrub = parts.replica.verify && opened.host.health?.scrub(() => this.#scrub());
+  }
+
+  /** Begins to verify the state in the background. */
+  start(): void {
+    this.#endScrub = this.#parts.replica.verify && this.#opened.host.health?.scrub(() => this.#scrub());
   }
 
   /** Begins a repair if the error reports that a state on disk is damaged or has no room. Returns whether the error does. */
