@@ -1438,9 +1438,6 @@ importers:
       '@bufbuild/protobuf':
         specifier: 'catalog:'
         version: 2.17.0
-      '@coterie/log-engine':
-        specifier: workspace:^
-        version: link:../../foundation/log-engine
       '@coterie/node-kit':
         specifier: workspace:^
         version: link:../../foundation/node-kit
@@ -1469,6 +1466,9 @@ importers:
       '@coterie/host':
         specifier: workspace:^
         version: link:../../foundation/host
+      '@coterie/log-engine':
+        specifier: workspace:^
+        version: link:../../foundation/log-engine
       '@coterie/raft':
         specifier: workspace:^
         version: link:../raft

@@ -1,16 +1,9 @@
-import type { LogOptions, ReplicatedLog } from "@coterie/log-engine";
-import type { Host } from "@coterie/node-kit";
 import { type Chosen, chooseOptions, OptionError, type OptionTable } from "@coterie/options";
 import { isNodeId, type NodeId, type Wait } from "@coterie/ports";
 import type { Termination } from "./core/commit-core.ts";
 import type { DecisionCommand, DecisionCounts } from "./core/replicated/decision-machine.ts";
 import type { Participant } from "./participants/participant.ts";
-
-/** Opens this host's member of a replicated log, for example `createRaft`. */
-export type OpenLog<Command, Result, Query, Answer> = (
-  host: Host,
-  options: LogOptions<Command, Result, Query, Answer> & { readonly voters: readonly NodeId[] },
-) => Promise<ReplicatedLog<Command, Result, Query, Answer>>;
+import type { OpenLog } from "./replicated-log.ts";
 
 type OpenDecisionLog = OpenLog<DecisionCommand, boolean | null, null, DecisionCounts>;
 

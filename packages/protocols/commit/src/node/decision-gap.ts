@@ -1,9 +1,9 @@
-import type { Consensus } from "@coterie/log-engine";
 import { type Host, TimeoutError } from "@coterie/node-kit";
 import type { NodeId } from "@coterie/ports";
 import type { DecisionCommand } from "../core/replicated/decision-machine.ts";
 import type { DecisionLog } from "../options.ts";
 import { whenRestored } from "../participants/replicated/restored-warning.ts";
+import type { HistoryReports } from "../replicated-log.ts";
 import type { CoordinatorLog } from "./coordinator-log.ts";
 import { wallOf } from "./log-identity.ts";
 
@@ -87,7 +87,7 @@ export class DecisionGap {
 
 /** An adoption and `beginFrom` change the history's id, and `recoverQuorum` its term. Not every replicated log reports them. */
 function historyOf(log: object): { own: string | undefined; isRecovered: boolean } {
-  const member: Partial<Pick<Consensus<never, unknown, never, unknown>, "inspect">> = log;
+  const member: Partial<HistoryReports> = log;
   const { historyId, recoveredIn = 0 } = member.inspect?.() ?? {};
   return {
     own: historyId === undefined ? undefined : `${historyId}/${recoveredIn}`,

@@ -47,7 +47,7 @@ export async function createCoordinator(
   const given = chooseCoordinatorOptions(options as CoordinatorOptions);
   // After the first start, the option may be empty or outdated. The participants ask only once the log is open.
   const knownVoters = (): NodeId[] => {
-    const status = decisionLog?.status() as { readonly voters?: readonly NodeId[] } | undefined;
+    const status = decisionLog?.status();
     return [...given.voters, ...(status?.voters ?? [])];
   };
   const { deployment, takeovers } = takeoversOf(host, given, knownVoters);

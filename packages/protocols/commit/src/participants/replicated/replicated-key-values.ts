@@ -4,7 +4,7 @@ import { isNodeId, type NodeId } from "@coterie/ports";
 import { getOrCreate } from "../../core/maps.ts";
 import type { Site, TransactionId } from "../../core/transaction-id.ts";
 import { ConflictError } from "../../errors.ts";
-import type { OpenLog } from "../../options.ts";
+import type { OpenLog } from "../../replicated-log.ts";
 import {
   addBytes,
   type KeyValueSession,
@@ -122,10 +122,7 @@ export class ReplicatedStore implements ReplicatedKeyValues {
 
   /** The nodes that have this store's data. Other nodes may have another store with its name. */
   get members(): NodeId[] {
-    // Not every replicated log reports its members.
-    const { voters, learners = [] } = this.#log.status() as Partial<
-      Record<"voters" | "learners", readonly NodeId[]>
-    >;
+    const { voters, learners = [] } = this.#log.status();
     return [...(voters?.length ? voters : this.#options.voters), ...learners];
   }
 

@@ -1,12 +1,10 @@
-import type { Consensus } from "@coterie/log-engine";
 import type { Host } from "@coterie/node-kit";
+import type { HistoryReports } from "../../replicated-log.ts";
 import { warnOnce } from "../warn-once.ts";
-
-type Member = Pick<Consensus<never, unknown, never, unknown>, "inspect" | "on">;
 
 /** Calls `listener` once if the log continues from restored data. */
 export function whenRestored(log: object, listener: () => void): void {
-  const member: Partial<Member> = log;
+  const member: Partial<HistoryReports> = log;
   // Not every replicated log reports this fact, or has the event.
   if (member.inspect?.().continuesFromCopy === undefined) return;
   let isKnown = false;
