@@ -42,7 +42,7 @@ const own = [
   {
     name: "counts-a-copy",
     scope: "3pc-restored-member",
-    file: "src/core/three-phase/quorum-core.ts",
+    file: "src/core/three-phase/quorum-member.ts",
     find: "known.unsure === true",
     replace: "false",
   },
@@ -56,7 +56,7 @@ const own = [
   {
     name: "decides-with-other-acceptors",
     scope: "paxos-commit-other-acceptors",
-    file: "src/core/three-phase/quorum-core.ts",
+    file: "src/core/three-phase/quorum-member.ts",
     find: "startOf(id) < acceptorsChangedAt || ",
     replace: "",
   },
@@ -126,7 +126,7 @@ const own = [
   {
     name: "answers-for-a-lost-log",
     scope: "3pc-replaced-coordinator",
-    file: "src/core/three-phase/quorum-core.ts",
+    file: "src/core/three-phase/quorum-member.ts",
     find: " || isFromLostLog(this.#options, id)",
     replace: "",
   },
@@ -134,7 +134,7 @@ const own = [
     name: "reuses-leader-numbers",
     scope: "paxos-commit-replaced-leader",
     file: "src/core/three-phase/quorum-core.ts",
-    find: "this.#isUnsure(id) ? this.#options.createdAt : 0",
+    find: "this.#member.isUnsure(id) ? this.#options.createdAt : 0",
     replace: "0",
   },
 ];
@@ -143,7 +143,7 @@ const own = [
 const walked = [
   {
     name: "refuses-before-the-sync",
-    file: "src/core/three-phase/quorum-core.ts",
+    file: "src/core/three-phase/quorum-member.ts",
     find: 'if (number < standing.elected || kind.$case === "elect") {',
     replace: `if (number < standing.elected) this.#emit(answer({ $case: "standing", value: standing }));
       else if (kind.$case === "elect") {`,
