@@ -29,6 +29,7 @@ import { InnerCalls } from "../calls/inner-calls.ts";
 import { stubOf } from "../calls/stub.ts";
 import type { Parts } from "../parts.ts";
 import type { Work } from "./background-work.ts";
+import { TurnState } from "./turn-state.ts";
 
 /** What a turn needs from its object on this node. */
 export interface TurnParts {
@@ -45,12 +46,6 @@ type LiveFields = Pick<MethodContext, "memory" | "state" | "now" | "signal" | "a
 
 /** The types of whose missing `onAlarm` their process has warned. */
 const warned: WeakSet<ObjectType> = new WeakSet();
-
-function frozen(value: unknown): unknown {
-  if (typeof value !== "object" || ArrayBuffer.isView(value) || Object.isFrozen(value)) return value;
-  for (const part of Object.values(Object.freeze(value!))) frozen(part);
-  return value;
-}
 
 /** One run of a method or of the alarm's handler. It collects that code's changes, and leaves it to its caller to apply them. */
 export class Turn {
@@ -70,16 +65,15 @@ export class Turn {
   readonly #draft: Draft;
   readonly #request: Request | undefined;
   readonly #before: Draft["record"];
+  readonly #state: TurnState;
   readonly #items: string[] = [];
   readonly #broadcasts: string[] = [];
   #outer: Map<string, string | null> | undefined;
-  #state: { value: unknown } | undefined;
   #itemsView: Items | undefined;
   #alarm: number | null;
   #isAlarmNew: boolean;
   #firstItem: number;
   #bytes = 0;
-  #mayHaveNewFields = false;
   #hasThrown = false;
   #abandoned: AbortController | undefined;
   #isOver = false;
@@ -94,6 +88,7 @@ export class Turn {
     this.#request = request;
     this.span = own.type.workflow ? undefined : startMethod(request);
     this.#before = draft.record;
+    this.#state = new TurnState(own.type, draft.record);
     this.#alarm = request ? draft.record.alarm : null;
     this.#isAlarmNew = request === undefined;
     this.#firstItem = draft.record.i[1];
@@ -139,58 +134,12 @@ export class Turn {
   }
 
   #run(lostAttempts: number | undefined): unknown {
-    const { definition, methods, version, workflow } = this.#type;
-    const { state, version: from } = this.#before;
-    if (state !== null && from < version && definition.migrate) this.#state = { value: this.#load(state) };
+    const { definition, methods, workflow } = this.#type;
+    this.#state.migrate();
     if (lostAttempts !== undefined) return workflow!.onAlarmLost(this.#context(undefined), lostAttempts);
     if (this.#request === undefined) return definition.onAlarm!(this.#context(undefined));
     const [caller, ...args] = this.#request.values.map(decode);
     return methods.get(this.#request.method)!.call(definition.methods, this.#context(caller), ...args);
-  }
-
-  /** Returns the stored state as methods see it: migrated, and with the new fields of `initial`. */
-  #load(stored: string): unknown {
-    const { definition, version, fields } = this.#type;
-    const { version: from, absent } = this.#before;
-    let [state, known] = [decode(stored), absent];
-    if (from < version && definition.migrate) {
-      // `migrate` may delete a field too.
-      known &&= [...known, ...(fields?.presentIn(state) ?? [])];
-      state = definition.migrate(state, from);
-      if (state === undefined) throw new ObjectValueError("migrate must return the new state.");
-      const [nan] = fields?.nanIn(state) ?? [];
-      if (nan !== undefined && known && !stored.includes("NaN"))
-        throw new ObjectValueError(
-          `migrate has turned the field ${nan} into NaN. An object that has not changed since initial got a field still lacks that field, so give it a default in migrate.`,
-        );
-    }
-    if (known && fields?.fill(state, known)) this.#mayHaveNewFields = true;
-    return state;
-  }
-
-  /** The fields of `initial` that the new state lacks. Throws `ObjectValueError`. */
-  #absentFields(): readonly string[] | undefined {
-    const { fields } = this.#type;
-    const { state: stored, absent } = this.#before;
-    if (fields === undefined) return undefined;
-    if (this.#state === undefined) return stored === null ? [] : absent;
-    const { value } = this.#state;
-    if (stored === null || this.isDeleted) return fields.absentIn(value);
-    fields.demandNumbers(value, () => this.#load(stored));
-    return fields.absentIn(value, absent);
-  }
-
-  /**
-   * Whether the next call would find this state without a write. So a version that only reads leaves the stored state to the
-   * version before it. The result of a `migrate` that uses the time or random numbers differs, and is stored.
-   */
-  #isStored(state: string): boolean {
-    const { definition, version } = this.#type;
-    const { state: stored, version: from } = this.#before;
-    if (stored === null) return false;
-    const isMigrated = from < version && definition.migrate !== undefined;
-    if (!(isMigrated || this.#mayHaveNewFields)) return state === stored;
-    return state === encode(this.#load(stored), "The state");
   }
 
   /** A run keeps its version, unless a start has stored the input of a run that replaces it. */
@@ -205,11 +154,7 @@ export class Turn {
     const before = this.#before;
     const { initial } = this.#type;
     const version = (before.state !== null && this.#keepsVersion && before.version) || this.#type.version;
-    const state = this.#state
-      ? encode(this.#state.value, "The state", stateBytesMax)
-      : (before.state ?? initial);
-    if (state === "")
-      throw new ObjectValueError("The state must not be undefined. Use null, or object.delete().");
+    const state = this.#state.encoded();
     const [alarm, firstItem, items, broadcasts] = [
       this.#alarm,
       this.#firstItem,
@@ -225,9 +170,9 @@ export class Turn {
       !(this.#isAlarmNew && (before.retry !== null || !this.#request)) &&
       firstItem === before.i[1] &&
       items.length + broadcasts.length === 0 &&
-      (exists ? this.#isStored(state) : before.state === null);
+      (exists ? this.#state.isStored(state) : before.state === null);
     if (isSame) return undefined;
-    const absent = exists ? this.#absentFields() : undefined;
+    const absent = exists ? this.#state.absentFields(this.isDeleted) : undefined;
     if (absent?.length)
       demandSize(
         state + JSON.stringify(absent),
@@ -357,11 +302,9 @@ export class Turn {
     {
       memory: (turn) => turn.#own.memory(),
       state(turn) {
-        const { state } = turn.#before;
-        turn.#state ??= { value: state === null ? decode(turn.#type.initial) : turn.#load(state) };
         // A change would be lost now, so it must throw. Background work may still read the state.
         const isLate = turn.#isOver && turn.#type.workflow === undefined;
-        return isLate ? frozen(decode(encode(turn.#state.value, "The state"))) : turn.#state.value;
+        return isLate ? turn.#state.frozenCopy() : turn.#state.get();
       },
       now(turn) {
         // The clock may have jumped back since the alarm was found due. Its handler must not conclude that it runs early.
@@ -379,9 +322,7 @@ export class Turn {
     {
       state(turn, value) {
         turn.#demandRunning();
-        // The new value may be the stored one, which still lacks the new fields.
-        turn.#mayHaveNewFields ||= turn.#state === undefined && turn.#type.fields !== undefined;
-        turn.#state = { value };
+        turn.#state.set(value);
       },
     },
   );
@@ -409,7 +350,7 @@ export class Turn {
       delete: () => {
         this.#setAlarm(null);
         this.isDeleted = true;
-        this.#state = { value: decode(this.#type.initial) };
+        this.#state.reset();
         this.#firstItem = this.#lastItem + 1;
       },
       background: (work) => {
