@@ -24,7 +24,7 @@ import type { NodeId, Wait } from "@coterie/ports";
 import type { ConsensusProtocol, MessageBody } from "../consensus-protocol.ts";
 import { idsIn } from "../core/fingerprint.ts";
 import type { LeaderCore } from "../core/leader-core.ts";
-import type { LeaderEffect, LeaderMessage, Notice } from "../core/replication-state.ts";
+import type { LeaderEffect, LeaderMessage } from "../core/replication-state.ts";
 import { CallOptions, eventNames, noteMissingAddresses, noteObstacle, rejecting } from "./call-advice.ts";
 import { ChangeReports } from "./change-reports.ts";
 import type { ConsensusOptions } from "./consensus-options.ts";
@@ -38,19 +38,12 @@ import { MemberHealth } from "./member-health.ts";
 import { Membership, type MembershipParts } from "./membership/member-changes.ts";
 import { RemovalNotice } from "./membership/removal-notice.ts";
 import { VoterCalls } from "./membership/voter-calls.ts";
-import {
-  adoptedItselfWarning,
-  ElectionsWarning,
-  joinWarning,
-  NoLeaderWarning,
-  oldNodeWarning,
-  otherHistoryWarning,
-  otherOptionsWarning,
-} from "./operator-warnings.ts";
+import { Notices } from "./notices.ts";
+import { ElectionsWarning, NoLeaderWarning, otherOptionsWarning } from "./operator-warnings.ts";
 import { shownIds } from "./shown-ids.ts";
 import { stepAside } from "./step-aside.ts";
 import { withUrgentMessages } from "./urgent-messages.ts";
-import { warnForAll, warnOfPriorities } from "./voter-warnings.ts";
+import { warnOfPriorities } from "./voter-warnings.ts";
 
 export interface MemberParts {
   readonly shared: SharedParts | undefined;
@@ -90,14 +83,12 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   readonly #removal: RemovalNotice;
   readonly #contact: MemberContact;
   readonly #firstAnswers: FirstAnswers;
+  readonly #notices: Notices;
   readonly #removeMetrics: (() => void) | undefined;
   readonly #destroy: () => Promise<void>;
-  /** The nodes from before a recovery or from another history that the operator was warned of. */
-  readonly #oldNodes: Set<NodeId> = new Set();
   #elections = 0;
   #lastMembers = "";
   #hasReportedLeading = false;
-  #hasReportedLostDisk = false;
   /** The core of a member that has failed or is closed keeps its last role. */
   #end: "failed" | "closed" | undefined;
 
@@ -196,6 +187,17 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
         () => this.#removal.text,
         () => this.#obstacle(),
       );
+    this.#notices = new Notices({
+      host,
+      group,
+      errors,
+      events: this.#events,
+      health: this.#health,
+      isOneOfMany: this.#noLeaderWarning === undefined,
+      commitIndex: () => this.inspect().commitIndex,
+      obstacle: () => this.#obstacle(),
+      fail: (error) => this.#log.fail(error),
+    });
     const channel = this.#removal.overhear(this.#noLeaderWarning?.overhear(opened.channel) ?? opened.channel);
     const stopHints = host.transport.onUnreachable?.((peer) => {
       if (this.#core.suspect(peer, clock.now())) this.#log.touch();
@@ -481,15 +483,10 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
         return this.#onMembers(effect.configuration);
       case "handover-failed":
         return this.#transfers.failed(effect.to, effect.reason);
-      case "disagreement": {
-        const { with: member, here, there, stops } = effect;
-        this.#events.emit("disagreement", { member, here, there, stops });
-        if (stops) this.#log.fail(new this.#protocol.errors.FirstMembersError(member, here, there));
-        else if (here === there) this.#warnOf(member, otherHistoryWarning);
-        return;
-      }
+      case "disagreement":
+        return this.#notices.disagreement(effect);
       case "notice":
-        return this.#onNotice(effect.what, effect.peer);
+        return this.#notices.notice(effect.what, effect.peer);
       case "ask-peers":
         return this.#askPeers(effect.voters);
       case "role":
@@ -504,38 +501,6 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     };
     if (this.#registration) this.#registration.askPeers(voters, done);
     else done();
-  }
-
-  #onNotice(what: Notice, peer: NodeId): void {
-    const [host, group, { errors }] = [this.#host, this.#group, this.#protocol];
-    switch (what) {
-      case "lost-disk":
-        return this.#reportLostDisk(peer);
-      case "went-back":
-        return this.#health.wentBack(peer);
-      case "diverged":
-        return this.#log.fail(new errors.DivergedError(group, this.inspect().commitIndex, [peer]));
-      case "before-recovery":
-        return this.#warnOf(peer, oldNodeWarning);
-      case "joins":
-        return host.warn(joinWarning(group, host.id, peer));
-      case "adopted-itself":
-        return this.#warnOfFolder(what, adoptedItselfWarning(group, host.id));
-      case "waits":
-        if (this.#noLeaderWarning || this.#obstacle() === undefined) return;
-        return this.#warnOfFolder(what, `Group "${group}" has no leader. ${this.#obstacle()}`);
-    }
-  }
-
-  /** What happens to a folder happens to all groups of a host with many. */
-  #warnOfFolder(what: Notice, text: string): void {
-    if (this.#noLeaderWarning) this.#host.warn(text, { group: this.#group });
-    else warnForAll(this.#host, what, text);
-  }
-
-  #warnOf(id: NodeId, warning: typeof oldNodeWarning): void {
-    if (!this.#oldNodes.has(id)) this.#host.warn(warning(this.#group, this.#host.id, id));
-    this.#oldNodes.add(id);
   }
 
   #onRole({ role, term, leader }: Extract<LeaderEffect, { type: "role" }>): void {
@@ -568,15 +533,6 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     if (this.#keepsRecord && members.isVoter(this.#host.id))
       this.#registration?.keepRecord(members.voters, { asksPeers: !folder.isOriginal });
     this.#registration?.stopAsking?.();
-  }
-
-  #reportLostDisk(member: NodeId): void {
-    if (this.#hasReportedLostDisk) return;
-    this.#hasReportedLostDisk = true;
-    const error = new this.#protocol.errors.LostDiskError(this.#group, this.#host.id, member);
-    this.#events.emit("lost-disk", { member, error });
-    if (this.#events.count("lost-disk") === 0)
-      this.#warnOfFolder("lost-disk", `${error.name}: ${error.message}`);
   }
 
   #onMembers(configuration: Configuration): void {
