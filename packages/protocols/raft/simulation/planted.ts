@@ -236,8 +236,8 @@ const snapshots: readonly PlantedBug[] = [
     "stores the sessions in a snapshot by id, so that members end different ones",
     "../../../foundation/state-machine/src/sessions/sessions.ts",
     {
-      find: "sessions: [...this.#sessions],",
-      replace: "sessions: [...this.#sessions].sort(([a], [b]) => a - b),",
+      find: "  sessions: [...this.#sessions],",
+      replace: "  sessions: [...this.#sessions].sort(([a], [b]) => a - b),",
     },
     40,
     "raft-contract",
