@@ -1422,6 +1422,9 @@ importers:
       '@coterie/options':
         specifier: workspace:^
         version: link:../../foundation/options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../../foundation/ports
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*
@@ -1628,6 +1631,9 @@ importers:
       '@coterie/options':
         specifier: workspace:^
         version: link:../../foundation/options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../../foundation/ports
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*

@@ -1,3 +1,5 @@
+import { escapeMarkup } from "@coterie/ports";
+
 /** Text that is already HTML. */
 export class Html {
   readonly text: string;
@@ -6,21 +8,13 @@ export class Html {
   }
 }
 
-const escapes: Readonly<Record<string, string>> = {
-  "&": "&amp;",
-  "<": "&lt;",
-  ">": "&gt;",
-  '"': "&quot;",
-  "'": "&#39;",
-};
-
 type Part = Html | string | number | undefined | false | readonly Part[];
 
 function textOf(part: Part): string {
   if (part instanceof Html) return part.text;
   if (Array.isArray(part)) return part.map(textOf).join("");
   if (part === undefined || part === false) return "";
-  return String(part).replaceAll(/[&<>"']/g, (one) => escapes[one]!);
+  return escapeMarkup(String(part));
 }
 
 /** Builds HTML. Everything that is inserted stays text, unless it is `Html` itself. */

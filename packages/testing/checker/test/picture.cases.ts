@@ -74,6 +74,6 @@ test("the picture shows the illegal part with the state before its violation, wh
   ];
   t.regex(
     drawLinearizability(history, kv, checkLinearizable(history, kv)),
-    /3 operations on &#34;b&#34;.*until operation 3.*2 operations and ends in the state &#34;12&#34;/s,
+    /3 operations on &quot;b&quot;.*until operation 3.*2 operations and ends in the state &quot;12&quot;/s,
   );
 });

@@ -1,3 +1,4 @@
+import { escapeXml } from "@coterie/ports";
 import { refuseUnknown } from "../callbacks.ts";
 import { historyOf, type LoggedEvent, type PlacedEvent } from "./history.ts";
 
@@ -83,20 +84,4 @@ function round(value: number): number {
 function shorten(text: string): string {
   const characters = [...text];
   return characters.length > labelMax ? `${characters.slice(0, labelMax - 1).join("")}…` : text;
-}
-
-const entities: Readonly<Record<string, string>> = {
-  "&": "&amp;",
-  "<": "&lt;",
-  ">": "&gt;",
-  '"': "&quot;",
-  "'": "&#39;",
-};
-
-/** Escapes text for XML, and replaces characters that XML 1.0 does not allow. */
-function escapeXml(text: string): string {
-  return text
-    .toWellFormed()
-    .replace(/[&<>"']/g, (character) => entities[character]!)
-    .replace(/[^\t\n\r\u0020-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/gu, "\ufffd");
 }

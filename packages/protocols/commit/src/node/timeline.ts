@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/ports";
+import { escapeXml, type NodeId } from "@coterie/ports";
 import type { StepState } from "../core/effects.ts";
 import type { TransactionId } from "../core/transaction-id.ts";
 
@@ -132,14 +132,4 @@ function shorten(text: string): string {
 
 function round(value: number): number {
   return Math.round(value * 10) / 10;
-}
-
-const entities: Readonly<Record<string, string>> = { "&": "&amp;", "<": "&lt;", ">": "&gt;", '"': "&quot;" };
-
-/** Escapes text, which may come from other nodes and users, and replaces control characters that XML does not allow. */
-function escapeXml(text: string): string {
-  return String(text)
-    .toWellFormed()
-    .replace(/[&<>"]/g, (character) => entities[character]!)
-    .replace(/[^\t\n\r -\ufffd\u{10000}-\u{10ffff}]/gu, "\ufffd");
 }

@@ -1,7 +1,8 @@
+import { escapeMarkup } from "@coterie/ports";
 import { HASHES } from "../hash/mix.ts";
 import { type MigrationPlan, planMigration, shares } from "../migration/plan.ts";
 import type { CellPlacement } from "../placement.ts";
-import { arcPath, escapeText, hue, round, svg } from "./svg.ts";
+import { arcPath, hue, round, svg } from "./svg.ts";
 
 export interface DrawOptions {
   /** Default: the strategy and the number of nodes. */
@@ -33,12 +34,13 @@ export function draw(placement: CellPlacement, after?: CellPlacement, options: D
   const movesTop = top + rows.length * 24 + 34;
   const title = options.title ?? `${latest.strategy}, ${latest.size} nodes`;
   const body = [
-    `<text class="title" x="24" y="34">${escapeText(title)}</text>`,
+    `<text class="title" x="24" y="34">${escapeMarkup(title)}</text>`,
     circle(placement, latest, plan, colours),
     `<text class="faint" x="${BARS_LEFT}" y="${top - 20}">share of all keys, against the fair share (dashed)</text>`,
     ...rows.map((row, position) => row(top + position * 24)),
     ...moves.map(
-      (line, position) => `<text x="${BARS_LEFT}" y="${movesTop + position * 20}">${escapeText(line)}</text>`,
+      (line, position) =>
+        `<text x="${BARS_LEFT}" y="${movesTop + position * 20}">${escapeMarkup(line)}</text>`,
     ),
   ];
   const height = Math.max(2 * CENTRE + 40, movesTop + moves.length * 20 + 10);
@@ -60,7 +62,7 @@ function circle(
   colours: ReadonlyMap<string, string>,
 ): string {
   const path = ({ owner, start, end }: OwnedArc, inner: number, outer: number, tip: string): string =>
-    `<path fill="${colours.get(owner)}" d="${arcPath(CENTRE, CENTRE + 30, inner, outer, start, end)}"><title>${escapeText(tip)}</title></path>`;
+    `<path fill="${colours.get(owner)}" d="${arcPath(CENTRE, CENTRE + 30, inner, outer, start, end)}"><title>${escapeMarkup(tip)}</title></path>`;
   const ring = sampleOwners(before).map((arc) => path(arc, 100, 138, arc.owner));
   if (plan === undefined) return ring.join("\n");
   const moved = sampleOwners(after, (hash, owner) => before.ownerAt(hash) !== owner).map((arc) =>
@@ -118,7 +120,7 @@ function barRows(
     const note =
       before === after || was === share ? "" : was === undefined ? " (new)" : ` (was ${percent(was)})`;
     return [
-      `<text x="${BARS_LEFT}" y="${y + 13}">${escapeText(shorten(id))}</text>`,
+      `<text x="${BARS_LEFT}" y="${y + 13}">${escapeMarkup(shorten(id))}</text>`,
       `<rect x="${x(0)}" y="${y + 2}" width="${round(x(share) - x(0))}" height="14" rx="2" fill="${colours.get(id)}"/>`,
       `<line class="mean" x1="${x(fair)}" x2="${x(fair)}" y1="${y}" y2="${y + 18}"/>`,
       `<text x="${BARS_LEFT + BARS_WIDTH + 12}" y="${y + 13}">${percent(share)}${note}</text>`,

@@ -1,6 +1,4 @@
-export function escapeText(text: string): string {
-  return text.replace(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`);
-}
+import { escapeMarkup } from "@coterie/ports";
 
 /** A section of a ring around (x, y), clockwise from a to b, where 0 is the top and 1 is a full turn. */
 export function arcPath(x: number, y: number, inner: number, outer: number, a: number, b: number): string {
@@ -30,8 +28,8 @@ export function round(value: number): number {
 /** An SVG document without scripts or external resources, in light and dark colours. */
 export function svg(width: number, height: number, title: string, description: string, body: string): string {
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" width="${width}" height="${height}" role="img" aria-labelledby="title description">
-<title id="title">${escapeText(title)}</title>
-<desc id="description">${escapeText(description)}</desc>
+<title id="title">${escapeMarkup(title)}</title>
+<desc id="description">${escapeMarkup(description)}</desc>
 <style>
 :root { color-scheme: light dark; --ink: #24292f; --faint: #8c959f; --rest: #d8dee4; --paper: #ffffff; }
 @media (prefers-color-scheme: dark) { :root { --ink: #e6edf3; --faint: #8b949e; --rest: #30363d; --paper: #0d1117; } }

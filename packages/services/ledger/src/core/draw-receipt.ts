@@ -1,3 +1,4 @@
+import { escapeMarkup } from "@coterie/ports";
 import { type Entry, entryBytes } from "./entries/entry.ts";
 import { type Hash, isSame, leafHash, nodeHash } from "./merkle/hashes.ts";
 import { inclusionPath, type Range } from "./merkle/subtrees.ts";
@@ -45,9 +46,9 @@ export function drawReceipt(receipt: string, entry: Entry): string {
   const verdict = isProven ? "matches the signed root" : "does not match the signed root";
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" font-family="sans-serif" font-size="12" text-anchor="middle">`,
-    `<title>${escaped(`Proof that entry ${proof.index} is in ${origin}`)}</title>`,
+    `<title>${escapeMarkup(`Proof that entry ${proof.index} is in ${origin}`)}</title>`,
     `<rect width="${width}" height="${height}" fill="white"/>`,
-    `<text x="${width / 2}" y="${top - 24}" font-size="14">${escaped(`${origin}: ${size} entries`)}</text>`,
+    `<text x="${width / 2}" y="${top - 24}" font-size="14">${escapeMarkup(`${origin}: ${size} entries`)}</text>`,
     `<text x="${width / 2}" y="${top - 8}">${verdict}</text>`,
     ...lines,
     ...boxes,
@@ -80,10 +81,4 @@ function partBox({ range: { start, end }, hash }: Part, x: number, y: number, fi
     `<text x="${x}" y="${y + 17}">${name}</text>`,
     `<text x="${x}" y="${y + 32}" font-family="monospace" fill="#475569">${digits}</text>`,
   ].join("\n");
-}
-
-const entities: Readonly<Record<string, string>> = { "&": "&amp;", "<": "&lt;", ">": "&gt;", '"': "&quot;" };
-
-function escaped(text: string): string {
-  return text.replaceAll(/[&<>"]/g, (letter) => entities[letter]!);
 }

@@ -1,3 +1,4 @@
+import { escapeMarkup } from "@coterie/ports";
 import type { ChainHeader } from "./headers/chain-header.ts";
 import type { HeaderChain } from "./headers/header-chain.ts";
 
@@ -22,12 +23,6 @@ path{fill:none;stroke:var(--line);stroke-width:1.5}
 rect{fill:var(--paper);stroke:var(--best);stroke-width:2}
 .lost{stroke:var(--lost);stroke-dasharray:5 4}
 .work{text-anchor:start}`;
-
-const entities: Readonly<Record<string, string>> = { "&": "&amp;", "<": "&lt;", ">": "&gt;", '"': "&quot;" };
-
-function escaped(text: string): string {
-  return text.replaceAll(/[&<>"]/g, (letter) => entities[letter]!);
-}
 
 /** The part of a branch that is not shared with an earlier branch. */
 interface Branch {
@@ -85,7 +80,7 @@ export function drawChain(headers: Drawn, options: DrawOptions = {}): string {
       parts.push(
         `<rect${kind} x="${x(block)}" y="${y(block)}" width="${boxWidth}" height="${boxHeight}" rx="5"/>`,
         `<text x="${x(block) + boxWidth / 2}" y="${y(block) + 20}">${block.height}</text>`,
-        `<text x="${x(block) + boxWidth / 2}" y="${y(block) + boxHeight + 15}">${escaped(label(block))}</text>`,
+        `<text x="${x(block) + boxWidth / 2}" y="${y(block) + boxHeight + 15}">${escapeMarkup(label(block))}</text>`,
       );
     }
     const end = blocks.at(-1)!;
@@ -98,7 +93,12 @@ export function drawChain(headers: Drawn, options: DrawOptions = {}): string {
   const width = 2 * margin + (last - from) * stepX + boxWidth + 120;
   const size = `width="${width}" height="${margin + rows * stepY}" viewBox="0 0 ${width} ${margin + rows * stepY}"`;
   const begin = `<svg xmlns="http://www.w3.org/2000/svg" ${size} role="img">`;
-  return [begin, `<title>${escaped(title)}</title>`, `<style>${style}</style>`, ...parts, "</svg>", ""].join(
-    "\n",
-  );
+  return [
+    begin,
+    `<title>${escapeMarkup(title)}</title>`,
+    `<style>${style}</style>`,
+    ...parts,
+    "</svg>",
+    "",
+  ].join("\n");
 }

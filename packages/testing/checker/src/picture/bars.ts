@@ -1,5 +1,5 @@
+import { escapeMarkup } from "@coterie/ports";
 import type { ProcessId } from "../history/operation.ts";
-import { escapeText } from "./page.ts";
 
 /** One operation in the picture. */
 export interface Bar {
@@ -95,7 +95,7 @@ export function drawBars(bars: readonly Bar[]): string {
 }
 
 function drawRow(process: ProcessId, top: number, width: number): string {
-  return `<div class="row" style="top:${top}px;width:${width}px"><span class="process">${escapeText(String(process))}</span></div>`;
+  return `<div class="row" style="top:${top}px;width:${width}px"><span class="process">${escapeMarkup(String(process))}</span></div>`;
 }
 
 function drawBar(bar: Bar, columns: Columns, top: number): string {
@@ -105,7 +105,7 @@ function drawBar(bar: Bar, columns: Columns, top: number): string {
   const place = `left:${left}px;top:${top + BAR_TOP}px;width:${columns.right(bar) - left}px`;
   const hint = `operation ${bar.index} of process ${bar.process}: ${bar.label}\n${times(bar)}`;
   const id = bar.blocked ? ' id="breaks"' : "";
-  return `<div${id} class="bar ${kind}${open}" style="${place}" title="${escapeText(hint)}">${escapeText(bar.label)}</div>`;
+  return `<div${id} class="bar ${kind}${open}" style="${place}" title="${escapeMarkup(hint)}">${escapeMarkup(bar.label)}</div>`;
 }
 
 function times(bar: Bar): string {
@@ -133,7 +133,7 @@ function drawOrder(bars: readonly Bar[], columns: Columns, top: (bar: Bar) => nu
   return [
     line === "" ? "" : `<path d="${line}"/>`,
     ...points.map(({ bar, x, y }) => {
-      const hint = escapeText(`${bar.place}. ${bar.label}\nstate: ${bar.state}`);
+      const hint = escapeMarkup(`${bar.place}. ${bar.label}\nstate: ${bar.state}`);
       return `<circle cx="${x}" cy="${y}" r="4"><title>${hint}</title></circle><text x="${x}" y="${y - 7}">${bar.place}</text>`;
     }),
   ];

@@ -1,9 +1,10 @@
+import { escapeMarkup } from "@coterie/ports";
 import { canonical } from "../history/canonical.ts";
 import type { History } from "../history/operation.ts";
 import type { LinearizabilityReport, PartReport } from "../linearizability/check.ts";
 import { illegal, type Model, type Seen, unseen } from "../linearizability/model.ts";
 import { type Bar, drawBars } from "./bars.ts";
-import { escapeText, page } from "./page.ts";
+import { page } from "./page.ts";
 
 /** Options of `drawLinearizability`. */
 export interface PictureOptions {
@@ -39,7 +40,7 @@ export function drawLinearizability<State, Input, Output>(
   return page(
     title,
     [
-      ...story(bars, part).map((sentence) => `<p>${escapeText(sentence)}</p>`),
+      ...story(bars, part).map((sentence) => `<p>${escapeMarkup(sentence)}</p>`),
       drawBars(drawn),
       hidden > 0 ? `<p class="note">${note}</p>` : "",
       LEGEND,

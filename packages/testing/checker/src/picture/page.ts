@@ -1,7 +1,4 @@
-/** Escapes text for HTML, including attributes. */
-export function escapeText(text: string): string {
-  return text.replace(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`);
-}
+import { escapeMarkup } from "@coterie/ports";
 
 const STYLE = `
 :root { color-scheme: light dark; --ink: #1d2430; --soft: #667085; --paper: #ffffff; --line: #e4e7ec;
@@ -42,11 +39,11 @@ export function page(title: string, body: string): string {
 <head>
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
-<title>${escapeText(title)}</title>
+<title>${escapeMarkup(title)}</title>
 <style>${STYLE}</style>
 </head>
 <body>
-<h1>${escapeText(title)}</h1>
+<h1>${escapeMarkup(title)}</h1>
 ${body}
 <script>document.getElementById("breaks")?.scrollIntoView({ inline: "center", block: "nearest" })</script>
 </body>

@@ -1,3 +1,4 @@
+import { escapeMarkup } from "@coterie/ports";
 import type { Plan } from "../plan/plan.ts";
 import { runPlan, type Violation } from "../plan/run.ts";
 import type { Suite } from "../suite.ts";
@@ -8,9 +9,6 @@ import { namesOf } from "../world/world.ts";
 const entriesMax = 40_000;
 /** A reader can open a message, so the page has more of each than a story has. */
 const messageLengthMax = 1_000;
-
-const escapeHtml = (text: string): string =>
-  text.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll('"', "&quot;");
 
 const isShown = ({ what }: TraceEntry): boolean => what !== "disk" && what !== "reached";
 
@@ -36,7 +34,7 @@ export async function drawDiagram<Node, Call>(
   };
   // A "<" in the data could end the script element.
   const data = JSON.stringify(run).replaceAll("<", "\\u003c");
-  const title = escapeHtml(`${plan.suite}, seed ${plan.seed}`);
+  const title = escapeMarkup(`${plan.suite}, seed ${plan.seed}`);
   return `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
@@ -46,7 +44,7 @@ export async function drawDiagram<Node, Call>(
 <main>
 <div class="title"><h1>${title}</h1><p>Step with the arrow keys. Events are evenly spaced, whatever the time between them.</p></div>
 <div id="player"></div>
-<section class="report"><h2>Report</h2><pre tabindex="0">${escapeHtml(story)}</pre></section>
+<section class="report"><h2>Report</h2><pre tabindex="0">${escapeMarkup(story)}</pre></section>
 </main>
 <script type="application/json" id="run">${data}</script>
 <script>${script}</script>

@@ -1,3 +1,4 @@
+import { escapeMarkup } from "@coterie/ports";
 import { type Validator, type Vote, VoteKind } from "../../gen/bft.ts";
 import { ValidatorSet } from "../validators.ts";
 import { findEvidence } from "./evidence.ts";
@@ -27,7 +28,7 @@ export function drawHeight(validators: readonly Validator[], votes: readonly Vot
   const set = new ValidatorSet(validators, []);
   const parts: string[] = [];
   const text = (x: number, y: number, words: string, style = ""): void =>
-    void parts.push(`<text x="${x}" y="${y}" ${style}>${escaped(words)}</text>`);
+    void parts.push(`<text x="${x}" y="${y}" ${style}>${escapeMarkup(words)}</text>`);
 
   for (const [row, { id }] of validators.entries())
     text(8, top + row * cell.height + 17, id, guilty.has(id) ? `fill="#c92a2a" font-weight="bold"` : "");
@@ -72,8 +73,4 @@ export function drawHeight(validators: readonly Validator[], votes: readonly Vot
 
 function nameOf(block: string, isShort: boolean): string {
   return block === "" ? "nil" : block.slice(0, isShort ? 2 : 6);
-}
-
-function escaped(text: string): string {
-  return text.replaceAll("&", "&amp;").replaceAll("<", "&lt;");
 }
