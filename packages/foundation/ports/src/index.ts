@@ -1,4 +1,4 @@
-export { compareBytes, concatBytes, utf8Length } from "./bytes.ts";
+export { compareBytes, concatBytes, equalBytes, utf8Length } from "./bytes.ts";
 export type { Cancel, Clock, Wait } from "./clock.ts";
 export type { Codec } from "./codec.ts";
 export type { Disk, DiskFile } from "./disk.ts";

@@ -20,8 +20,8 @@ export const planted = [
     name: "any-height",
     what: "accepts a proof that ends below the root",
     file: "src/core/merkle/proofs.ts",
-    find: "return last === 0 && isSame(hash, root);",
-    replace: "return isSame(hash, root);",
+    find: "return last === 0 && equalBytes(hash, root);",
+    replace: "return equalBytes(hash, root);",
     test: "test/quick.test.ts",
   },
   {

@@ -22,7 +22,7 @@ export const planted = [
     name: "repeated-end",
     what: "returns the root of the shorter list for a list with a repeated end",
     file: "src/core/merkle.ts",
-    find: "if (isSame(level[i - 1]!, level[i]!)) return undefined;",
+    find: "if (equalBytes(level[i - 1]!, level[i]!)) return undefined;",
     replace: "if (level.length > 1_000) return undefined;",
     test,
   },

@@ -1,5 +1,5 @@
+import { equalBytes } from "@coterie/ports";
 import { syncResult } from "../callbacks.ts";
-import { areEqual } from "../collections.ts";
 import { copy, decode, encode, type Lattice, mergeEncoded } from "./lattice.ts";
 
 /**
@@ -29,7 +29,7 @@ export function brokenLaws<State>(type: Lattice<State>, states: readonly State[]
       mergeEncoded(type, merged, encode(type, a));
       check("an encoded state has the same effect as the state", type.equals(merged, both));
       const other = join(type, b, a);
-      check("equal states have equal bytes", areEqual(encode(type, both), encode(type, other)));
+      check("equal states have equal bytes", equalBytes(encode(type, both), encode(type, other)));
       for (const c of states) {
         check("merging is associative", type.equals(join(type, both, c), join(type, a, join(type, b, c))));
         const deltas = join(type, type.delta(a, c), type.delta(b, c));

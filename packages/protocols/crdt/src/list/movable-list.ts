@@ -1,7 +1,7 @@
 import type { AllowUndefined } from "@coterie/clocks";
+import { equalBytes } from "@coterie/ports";
 import { checkEncoding, checkVersion, describe } from "../arguments.ts";
 import { Writer } from "../bytes/writer.ts";
-import { areEqual } from "../collections.ts";
 import { HistoryNotKeptError, InvalidArgumentError, InvalidUpdateError } from "../errors.ts";
 import type { Codec } from "../kernel/codec.ts";
 import { normalizeValue } from "../kernel/normalize.ts";
@@ -255,7 +255,7 @@ class EngineMovableList<T> extends EngineReplica<readonly T[]> implements Movabl
       this.#codec.write(writer, one);
       return writer.bytes();
     };
-    return Object.is(current, value) || areEqual(bytesOf(current), bytesOf(value as T));
+    return Object.is(current, value) || equalBytes(bytesOf(current), bytesOf(value as T));
   }
 
   /** Whether another replica has moved an item to its position. */

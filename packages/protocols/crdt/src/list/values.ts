@@ -1,6 +1,6 @@
+import { equalBytes } from "@coterie/ports";
 import type { Reader } from "../bytes/reader.ts";
 import { Writer } from "../bytes/writer.ts";
-import { areEqual } from "../collections.ts";
 import { type Codec, checkedCodec, readWith } from "../kernel/codec.ts";
 import { PlainContent } from "../sequence/content.ts";
 import type { ShownContent } from "../sequence/events/watch.ts";
@@ -151,7 +151,7 @@ export class Values<T> extends PlainContent implements ShownContent<T[]> {
       this.#codec.write(writer, value);
       return writer.bytes();
     }) as [Uint8Array, Uint8Array];
-    return areEqual(one, two);
+    return equalBytes(one, two);
   }
 }
 

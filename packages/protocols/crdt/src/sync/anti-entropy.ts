@@ -1,7 +1,7 @@
 import type { AllowUndefined } from "@coterie/clocks";
+import { equalBytes } from "@coterie/ports";
 import { checkDuration, checkOptions } from "../arguments.ts";
 import { refuseAsync, syncResult } from "../callbacks.ts";
-import { areEqual } from "../collections.ts";
 import { CrdtError, HistoryForgottenError, ReplicaReusedError } from "../errors.ts";
 import { type BytesChannel, type Closable, requireHost, type SyncHost } from "./channel.ts";
 import { createLongMessages, type LongMessages } from "./long/long-messages.ts";
@@ -242,7 +242,7 @@ class Exchange implements AntiEntropy {
     this.#counts.asked++;
     const [version, { digest }] = [this.#version(), state];
     state.digest = undefined;
-    state.wasAskedBriefly = digest !== undefined && areEqual(digest, digestOf(version));
+    state.wasAskedBriefly = digest !== undefined && equalBytes(digest, digestOf(version));
     if (state.wasAskedBriefly) this.#send(peer, ASK_BRIEFLY, digest!);
     else this.#send(peer, ASK, version);
   }
@@ -314,14 +314,14 @@ class Exchange implements AntiEntropy {
     else if (lacks || update === undefined) {
       const own = this.#version();
       this.#send(from, TELL, own);
-      if (own.length > VERSION_BYTES_MAX && areEqual(own, version)) this.#send(from, HERE, digestOf(own));
+      if (own.length > VERSION_BYTES_MAX && equalBytes(own, version)) this.#send(from, HERE, digestOf(own));
     }
   }
 
   #answerBriefly(from: string, theirs: Uint8Array): void {
     const version = this.#version();
     const digest = digestOf(version);
-    if (areEqual(digest, theirs)) this.#answer(from, version, false);
+    if (equalBytes(digest, theirs)) this.#answer(from, version, false);
     this.#send(from, HERE, digest);
   }
 
@@ -331,7 +331,7 @@ class Exchange implements AntiEntropy {
     if (!peer.wasAskedBriefly) return;
     peer.wasAskedBriefly = false;
     const version = this.#version();
-    if (areEqual(digest, digestOf(version))) this.#answer(from, version, false);
+    if (equalBytes(digest, digestOf(version))) this.#answer(from, version, false);
     else peer.nextMs = this.#host.clock.now();
   }
 

@@ -1,3 +1,4 @@
+import { equalBytes } from "@coterie/ports";
 import {
   type ByteCodec,
   type LogPosition,
@@ -116,7 +117,7 @@ export class ZooKeeperMachine implements StateMachine<Command, Result, null, nul
     const { session: id, password, timeoutMs, connection, isNew } = command;
     const { sessions } = this.state;
     const known = sessions.all.get(id);
-    if (isNew ? known !== undefined : !(known && isSame(known, password)))
+    if (isNew ? known !== undefined : !(known && equalBytes(known.password, password)))
       return { replies: [], refused: "session" };
     this.state.zxid++;
     sessions.open(id, { password, timeoutMs, connection }, time);
@@ -201,10 +202,6 @@ export class ZooKeeperMachine implements StateMachine<Command, Result, null, nul
     this.#listener.stateReplaced?.();
     this.onChange();
   }
-}
-
-function isSame({ password }: Session, given: Uint8Array): boolean {
-  return password.length === given.length && password.every((byte, i) => byte === given[i]);
 }
 
 /** Returns the error code for a client. Rethrows programming errors. */

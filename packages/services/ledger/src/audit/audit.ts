@@ -3,8 +3,8 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { checkNode } from "@coterie/node-kit";
 import { refuseUnknown } from "@coterie/options";
-import type { Disk } from "@coterie/ports";
-import { isSame, leafHash } from "../core/merkle/hashes.ts";
+import { type Disk, equalBytes } from "@coterie/ports";
+import { leafHash } from "../core/merkle/hashes.ts";
 import { readReceipt, receiptMark } from "../core/receipt.ts";
 import { type Checkpoint, readCheckpoint } from "../core/signatures/checkpoint.ts";
 import { readKeyHistory } from "../core/signatures/key-history.ts";
@@ -115,7 +115,7 @@ async function auditOnce(
   const total = size + journal.entries.length;
   const tree = await TiledTree.open(files, size).catch(() => undefined);
   if (tree) {
-    if (signed && !isSame(tree.root(), root) && !facts.some(({ what }) => what === "rewritten"))
+    if (signed && !equalBytes(tree.root(), root) && !facts.some(({ what }) => what === "rewritten"))
       facts.push({ what: "rewritten", first: 0, last: size - 1 });
     for (const entry of journal.entries) tree.add(leafHash(entry));
   }
@@ -165,7 +165,7 @@ async function compareReceipts(
     if (size > total || tree === undefined) break;
     const present = await tree.rootOf(size).catch(() => undefined);
     if (present === undefined) continue;
-    if (!isSame(present, root))
+    if (!equalBytes(present, root))
       return [...facts, { what: "rewritten", first: unchangedSize, last: size - 1 }];
     unchangedSize = size;
   }

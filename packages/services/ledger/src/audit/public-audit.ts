@@ -1,6 +1,7 @@
+import { equalBytes } from "@coterie/ports";
 import { readBundle } from "../core/entries/bundle.ts";
 import { compareEntries, type Difference, hashText } from "../core/entries/compare-entries.ts";
-import { isSame, leafHash } from "../core/merkle/hashes.ts";
+import { leafHash } from "../core/merkle/hashes.ts";
 import { hashesAt, type Tile, tilePath, tileWidth } from "../core/merkle/tiles.ts";
 import type { PublicFiles } from "../node/public-files.ts";
 import type { RawFinding } from "./finding.ts";
@@ -91,7 +92,7 @@ export class PublicAudit {
       const recorded = above?.hashes[index % tileWidth];
       const file = tilePath(level, index);
       if (tile === undefined && level > 0) this.#facts.push({ what: "damaged", file });
-      if (tile?.root === undefined || recorded === undefined || isSame(tile.root, recorded)) continue;
+      if (tile?.root === undefined || recorded === undefined || equalBytes(tile.root, recorded)) continue;
       const entries = tileWidth ** (level + 1);
       this.#facts.push({ what: "rewritten", first: index * entries, last: (index + 1) * entries - 1, file });
     }

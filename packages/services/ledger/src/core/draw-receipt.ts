@@ -1,6 +1,6 @@
-import { escapeMarkup } from "@coterie/ports";
+import { equalBytes, escapeMarkup } from "@coterie/ports";
 import { type Entry, entryBytes } from "./entries/entry.ts";
-import { type Hash, isSame, leafHash, nodeHash } from "./merkle/hashes.ts";
+import { type Hash, leafHash, nodeHash } from "./merkle/hashes.ts";
 import { inclusionPath, type Range } from "./merkle/subtrees.ts";
 import { readReceipt } from "./receipt.ts";
 import { readCheckpoint } from "./signatures/checkpoint.ts";
@@ -41,7 +41,7 @@ export function drawReceipt(receipt: string, entry: Entry): string {
     boxes.push(partBox(computed, width / 2, y, colors.computed), partBox(sibling, x, y, colors.sibling));
     computed = parentOf(computed, sibling);
   }
-  const isProven = isSame(computed.hash, root) && ranges.length === proof.hashes.length;
+  const isProven = equalBytes(computed.hash, root) && ranges.length === proof.hashes.length;
   const top = yOf(steps.length);
   const verdict = isProven ? "matches the signed root" : "does not match the signed root";
   return [

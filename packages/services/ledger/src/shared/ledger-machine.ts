@@ -1,4 +1,4 @@
-import type { Disk } from "@coterie/ports";
+import { type Disk, equalBytes } from "@coterie/ports";
 import {
   type ByteCodec,
   json,
@@ -8,7 +8,7 @@ import {
 } from "@coterie/state-machine";
 import { type AtomicFile, openAtomicFile } from "@coterie/storage";
 import { readBundle, writeBundle } from "../core/entries/bundle.ts";
-import { hashBytes, isSame, leafHash } from "../core/merkle/hashes.ts";
+import { hashBytes, leafHash } from "../core/merkle/hashes.ts";
 import { tileWidth } from "../core/merkle/tiles.ts";
 import { LedgerDamagedError, NoteFormatError } from "../errors.ts";
 import type { MerkleLog } from "../node/merkle/merkle-log.ts";
@@ -155,7 +155,7 @@ export class LedgerMachine implements OnDiskStateMachine<Uint8Array, number, nul
     const size = header && Number(new DataView(header.buffer, header.byteOffset).getBigUint64(0));
     if (header === undefined || size !== this.#size || rest.length > 0)
       throw new LedgerDamagedError("The snapshot of the ledger from another member is incomplete.");
-    if (!isSame(await this.merkleLog.tree.rootOf(size), header.subarray(8)))
+    if (!equalBytes(await this.merkleLog.tree.rootOf(size), header.subarray(8)))
       throw new LedgerDamagedError("This member's entries differ from those of the other members.");
     this.#records = new Map(records);
     this.#stored = { size, records: new Map(records) };

@@ -1,3 +1,4 @@
+import { equalBytes } from "@coterie/ports";
 import { concatBytes } from "@noble/hashes/utils.js";
 import { ProofError } from "../errors.ts";
 import { doubleSha256, type Hash, hashBytes, hashFromBytes, isHash } from "./headers/hash.ts";
@@ -13,10 +14,6 @@ export interface MerkleProof {
 
 /** Maximum number of levels. Valid blocks have fewer: the largest tree so far has 14. */
 const levelsMax = 32;
-
-function isSame(one: Uint8Array, other: Uint8Array): boolean {
-  return one.every((byte, i) => byte === other[i]);
-}
 
 /** Throws `ProofError` for other text, which would get the bytes of some hash. */
 function leavesOf(hashes: readonly Hash[]): Uint8Array[] {
@@ -41,7 +38,7 @@ export function merkleRoot(hashes: readonly Hash[]): Hash | undefined {
   if (hashes.length === 0) return undefined;
   let level = leavesOf(hashes);
   while (level.length > 1) {
-    for (let i = 1; i < level.length; i += 2) if (isSame(level[i - 1]!, level[i]!)) return undefined;
+    for (let i = 1; i < level.length; i += 2) if (equalBytes(level[i - 1]!, level[i]!)) return undefined;
     level = levelAbove(level);
   }
   return hashFromBytes(level[0]!);
@@ -70,7 +67,7 @@ export function rootOf(hash: Hash, proof: MerkleProof): Hash {
   let index = pos;
   for (const sibling of merkle.map(hashBytes)) {
     const isRight = index % 2 === 1;
-    if (isRight && isSame(sibling, at))
+    if (isRight && equalBytes(sibling, at))
       throw new ProofError(
         "The proof is for the copy of the last transaction that pads the tree, which is not in the block.",
       );

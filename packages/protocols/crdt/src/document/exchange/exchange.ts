@@ -1,5 +1,5 @@
+import { equalBytes } from "@coterie/ports";
 import { isBytes } from "../../bytes/is-bytes.ts";
-import { areEqual } from "../../collections.ts";
 import { InvalidUpdateError, LimitExceededError, ReplicaReusedError } from "../../errors.ts";
 import type { Values } from "../../list/values.ts";
 import type { MissingCause } from "../../sequence/replicas.ts";
@@ -194,7 +194,7 @@ function isSameChange(mine: Run, theirs: Run): boolean {
   if (mine.part !== undefined) return mine.seq - mine.from === theirs.seq - theirs.from;
   if (mine.delta?.isResult !== false || theirs.delta?.isResult !== false) return true;
   const bytesOf = changeEncoder.required;
-  return theirs.delta.deltas.length > 0 && areEqual(bytesOf(mine.delta), bytesOf(theirs.delta));
+  return theirs.delta.deltas.length > 0 && equalBytes(bytesOf(mine.delta), bytesOf(theirs.delta));
 }
 
 /** For each part in the update, and each replica with new operations in that part: the expected next sequence number. */

@@ -1,7 +1,7 @@
 /** The changes of lattices in a stored history. Each run of lattice changes has its change, or 0 if that was discarded. */
+import { equalBytes } from "@coterie/ports";
 import type { Reader } from "../../bytes/reader.ts";
 import type { Writer } from "../../bytes/writer.ts";
-import { areEqual } from "../../collections.ts";
 import { InvalidUpdateError } from "../../errors.ts";
 import type { Contents } from "../contents/contents.ts";
 import { Reading } from "../contents/reading.ts";
@@ -51,6 +51,6 @@ export function checkHistory({ root, lattices }: Contents, base: Base, sections:
       changes.push(delta.within(again.top));
     }
   again.apply(changes);
-  if (!areEqual(encodeState(lattices.top, lattices.state()), encodeState(again.top, again.state())))
+  if (!equalBytes(encodeState(lattices.top, lattices.state()), encodeState(again.top, again.state())))
     throw new InvalidUpdateError("its history does not match its content");
 }

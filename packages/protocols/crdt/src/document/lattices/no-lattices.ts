@@ -1,5 +1,5 @@
 import type { MutableCausalContext } from "@coterie/clocks";
-import { areEqual } from "../../collections.ts";
+import { equalBytes } from "@coterie/ports";
 import { Entry } from "../entries/entry.ts";
 import { lacksType } from "../schema/hidden-fields.ts";
 import type { Shape } from "../schema/shape.ts";
@@ -28,7 +28,7 @@ export class NoLattices implements AnyLattices {
   }
 
   readContext(bytes: Uint8Array): undefined {
-    if (!areEqual(bytes, EMPTY)) throw lacksType(undefined);
+    if (!equalBytes(bytes, EMPTY)) throw lacksType(undefined);
   }
 
   entries(): Entry[] {

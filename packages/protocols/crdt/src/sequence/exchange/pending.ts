@@ -1,4 +1,5 @@
-import { areEqual, getOrCreate } from "../../collections.ts";
+import { equalBytes } from "@coterie/ports";
+import { getOrCreate } from "../../collections.ts";
 import { PendingFullError } from "../../errors.ts";
 import type { MissingCause } from "../replicas.ts";
 
@@ -61,7 +62,7 @@ export class Pending {
   }
 
   holds(bytes: Uint8Array): boolean {
-    return this.#byHash?.get(hashOf(bytes))?.some((held) => areEqual(held, bytes)) === true;
+    return this.#byHash?.get(hashOf(bytes))?.some((held) => equalBytes(held, bytes)) === true;
   }
 
   /** Removes and returns the updates whose first missing operations have arrived. Others may still be missing. */

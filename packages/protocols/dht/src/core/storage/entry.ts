@@ -1,4 +1,5 @@
 import { murmur3 } from "@coterie/hashing";
+import { equalBytes } from "@coterie/ports";
 import type { Entry, Stamp } from "../../gen/dht.ts";
 
 /** Below 0 if `one` was written before `other`. A total order: no two writes have the same timestamp. */
@@ -46,8 +47,8 @@ export function combine(before: Entry, entry: Entry, merge: Merge | undefined): 
   const { value, deleted, after, confirmed, since } = merged;
   if (hasHistory(last, merged)) {
     // The merged value may equal one of the two although its bytes differ, because parts may be in another order.
-    const itself = areEqual(value, last.value) ? merged : merge(last, last);
-    if (itself && areEqual(value, itself.value)) return last;
+    const itself = equalBytes(value, last.value) ? merged : merge(last, last);
+    if (itself && equalBytes(value, itself.value)) return last;
   }
   return {
     ...last,
@@ -89,10 +90,6 @@ function mergedStamp({ wallMs, logical, writer }: Stamp, digest: string): Stamp 
   const merges = (Number.parseInt(count, 36) + 1).toString(36).padStart(8, "0");
   // `join` creates one string, which takes less memory than its parts.
   return { wallMs, logical, writer: [first, "!", merges, ".", digest].join("") };
-}
-
-function areEqual(one: Uint8Array, other: Uint8Array): boolean {
-  return one.length === other.length && one.every((byte, i) => byte === other[i]);
 }
 
 function digestOf({ value, after, confirmed, since }: Content): string {

@@ -35,7 +35,3 @@ export function sha256(bytes: Uint8Array): Hash {
   // Hashing to a string and converting it takes half as long as hashing to a buffer.
   return Buffer.from(hash("sha256", bytes, "binary"), "binary");
 }
-
-export function isSame(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((byte, i) => byte === b[i]);
-}

@@ -1,5 +1,6 @@
 import { isBytes } from "@coterie/node-kit";
-import { type Hash, hashBytes, isSame, nodeHash } from "./hashes.ts";
+import { equalBytes } from "@coterie/ports";
+import { type Hash, hashBytes, nodeHash } from "./hashes.ts";
 import { log2 } from "./subtrees.ts";
 
 /** Proves that an entry is at position `index` in a tree with `size` entries. */
@@ -36,7 +37,7 @@ export function verifyInclusion(proof: InclusionProof, leaf: Hash, root: Hash): 
     } else hash = nodeHash(hash, sibling);
     [at, last] = [Math.floor(at / 2), Math.floor(last / 2)];
   }
-  return last === 0 && isSame(hash, root);
+  return last === 0 && equalBytes(hash, root);
 }
 
 /**
@@ -47,7 +48,7 @@ export function verifyConsistency(proof: ConsistencyProof, first: Hash, second: 
   const { from, to, hashes } = proof;
   if (!(isSize(from) && isSize(to) && from <= to)) return false;
   if (from === 0) return false;
-  if (from === to) return hashes.length === 0 && isSame(first, second);
+  if (from === to) return hashes.length === 0 && equalBytes(first, second);
   if (hashes.length === 0 || ![first, second, ...hashes].every(isHash)) return false;
   let [at, last] = [from - 1, to - 1];
   while (at % 2 === 1) [at, last] = [Math.floor(at / 2), Math.floor(last / 2)];
@@ -63,5 +64,5 @@ export function verifyConsistency(proof: ConsistencyProof, first: Hash, second: 
     } else newer = nodeHash(newer, hash);
     [at, last] = [Math.floor(at / 2), Math.floor(last / 2)];
   }
-  return last === 0 && isSame(older, first) && isSame(newer, second);
+  return last === 0 && equalBytes(older, first) && equalBytes(newer, second);
 }

@@ -1,5 +1,6 @@
+import { equalBytes } from "@coterie/ports";
 import { NoteFormatError } from "../../errors.ts";
-import { emptyRoot, type Hash, hashBytes, isSame } from "../merkle/hashes.ts";
+import { emptyRoot, type Hash, hashBytes } from "../merkle/hashes.ts";
 import { base64, fromBase64 } from "./keys.ts";
 
 /** The state of a log at one point in time (C2SP tlog-checkpoint). */
@@ -31,7 +32,7 @@ export function readCheckpoint(text: string): Checkpoint {
   const isWhole = others.length > 0 && others.indexOf("") === others.length - 1;
   if (!origin || size === undefined || hash?.length !== hashBytes || !isWhole)
     throw new NoteFormatError("Invalid checkpoint: expected lines with the log's name, size and root hash.");
-  if (size === 0 && !isSame(hash, emptyRoot))
+  if (size === 0 && !equalBytes(hash, emptyRoot))
     throw new NoteFormatError("Invalid checkpoint: at size 0, the root must be that of an empty tree.");
   return { origin, size, root: hash };
 }

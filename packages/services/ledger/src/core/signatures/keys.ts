@@ -1,6 +1,7 @@
 import { createPrivateKey, createPublicKey, type KeyObject, randomBytes, sign, verify } from "node:crypto";
+import { equalBytes } from "@coterie/ports";
 import { LedgerOptionError, NoteFormatError } from "../../errors.ts";
-import { isSame, sha256 } from "../merkle/hashes.ts";
+import { sha256 } from "../merkle/hashes.ts";
 
 /** The first byte of an encoded key specifies what the key signs (C2SP signed-note). */
 const kinds = { note: 1, cosignature: 4, "ml-dsa-44": 6 } as const;
@@ -81,7 +82,7 @@ export function isSecretKey(text: string): boolean {
 export function readSigner(secret: string): Signer {
   const { name, id, kind, bytes } = readKey(secret, secretPrefix);
   const signer = signerOf(name, kind, bytes);
-  if (!isSame(signer.verifier.id, id)) throw new NoteFormatError(`The secret key of ${name} is damaged.`);
+  if (!equalBytes(signer.verifier.id, id)) throw new NoteFormatError(`The secret key of ${name} is damaged.`);
   return signer;
 }
 
@@ -93,7 +94,7 @@ export function readVerifier(text: string): Verifier {
     );
   const { name, id, kind, bytes } = readKey(text, "");
   const verifier = verifierFrom(name, kind, bytes);
-  if (!isSame(verifier.id, id)) throw new NoteFormatError(`The verifier key of ${name} is damaged.`);
+  if (!equalBytes(verifier.id, id)) throw new NoteFormatError(`The verifier key of ${name} is damaged.`);
   return verifier;
 }
 

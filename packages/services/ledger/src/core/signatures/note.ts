@@ -1,5 +1,5 @@
+import { equalBytes } from "@coterie/ports";
 import { NoteFormatError, NotProvenError } from "../../errors.ts";
-import { isSame } from "../merkle/hashes.ts";
 import { verifyCosignature } from "./cosigned-message.ts";
 import { base64, fromBase64, type Signer, type Verifier } from "./keys.ts";
 
@@ -57,7 +57,7 @@ export function readSignature(line: string): Signature {
 
 /** Returns the signatures that claim to be by this key. */
 export function signaturesOf(note: Note, { name, id }: Verifier): Signature[] {
-  return note.signatures.filter((signature) => signature.name === name && isSame(signature.id, id));
+  return note.signatures.filter((signature) => signature.name === name && equalBytes(signature.id, id));
 }
 
 /** Other logs may sign their checkpoints with ML-DSA-44, which has only the format of a cosignature. */

@@ -1,6 +1,7 @@
+import { equalBytes } from "@coterie/ports";
 import { NoteFormatError } from "../../errors.ts";
 import type { WitnessAnswer } from "../../options.ts";
-import { type Hash, hashBytes, isSame } from "../merkle/hashes.ts";
+import { type Hash, hashBytes } from "../merkle/hashes.ts";
 import { verifyConsistency } from "../merkle/proofs.ts";
 import { type Checkpoint, readCheckpoint, readCount } from "../signatures/checkpoint.ts";
 import { base64, fromBase64, type Verifier } from "../signatures/keys.ts";
@@ -73,7 +74,7 @@ export function rejectionOf(
   // Every log extends an empty log, so the request must not contain a proof.
   const adds =
     last === undefined || old === 0
-      ? hashes.length === 0 && (next.size > 0 || last === undefined || isSame(next.root, last.root))
+      ? hashes.length === 0 && (next.size > 0 || last === undefined || equalBytes(next.root, last.root))
       : verifyConsistency({ from: old, to: next.size, hashes }, last.root, next.root);
   return adds
     ? undefined

@@ -1,4 +1,5 @@
-import { type Hash, isSame, leafHash } from "../../core/merkle/hashes.ts";
+import { equalBytes } from "@coterie/ports";
+import { type Hash, leafHash } from "../../core/merkle/hashes.ts";
 import { tilePath, tileWidth } from "../../core/merkle/tiles.ts";
 import { LedgerDamagedError } from "../../errors.ts";
 import type { PublicFiles } from "../public-files.ts";
@@ -20,7 +21,7 @@ export class MerkleLog {
   /** Opens the published state with `size` entries. Rejects with `LedgerDamagedError` if its files do not match the root. */
   static async open(files: PublicFiles, size: number, root: Hash): Promise<MerkleLog> {
     const tree = await TiledTree.open(files, size);
-    if (!isSame(tree.root(), root))
+    if (!equalBytes(tree.root(), root))
       throw new LedgerDamagedError(
         "The hashes in the public files do not match the signed root. Run `auditLedger` to find the changes.",
       );
@@ -41,7 +42,7 @@ export class MerkleLog {
 
   async read(index: number): Promise<Uint8Array> {
     const entry = await this.entries.get(index);
-    if (isSame(leafHash(entry), await this.tree.leaf(index))) return entry;
+    if (equalBytes(leafHash(entry), await this.tree.leaf(index))) return entry;
     const bundle = Math.floor(index / tileWidth);
     const path = tilePath("entries", bundle, Math.min(tileWidth, this.size - bundle * tileWidth));
     throw new LedgerDamagedError(

@@ -1,4 +1,5 @@
-import { emptyRoot, type Hash, isSame } from "../../core/merkle/hashes.ts";
+import { equalBytes } from "@coterie/ports";
+import { emptyRoot, type Hash } from "../../core/merkle/hashes.ts";
 import { type FullTile, TreeEdge } from "../../core/merkle/merkle-tree.ts";
 import type { ConsistencyProof, InclusionProof } from "../../core/merkle/proofs.ts";
 import type { Range } from "../../core/merkle/subtrees.ts";
@@ -99,7 +100,7 @@ export class TiledTree {
   #fromFile(place: TilePlace): Promise<Tile> {
     return this.#read.get(keyOf(place), async () => {
       const tile = await this.#files.readTile(place);
-      if (tile === undefined || !isSame(tile.root!, await this.#rootAbove(place)))
+      if (tile === undefined || !equalBytes(tile.root!, await this.#rootAbove(place)))
         throw damaged(tilePath(place.level, place.index));
       return tile;
     });

@@ -1,4 +1,4 @@
-import type { NodeId } from "@coterie/ports";
+import { equalBytes, type NodeId } from "@coterie/ports";
 import { type Vote, VoteKind } from "../../gen/bft.ts";
 import { type Signatures, textOfVote } from "../signatures.ts";
 import type { ValidatorSet } from "../validators.ts";
@@ -170,7 +170,6 @@ function isSame(one: Vote, other: Vote): boolean {
     one.height === other.height &&
     one.block === other.block &&
     one.since === other.since &&
-    one.signature.length === other.signature.length &&
-    one.signature.every((byte, i) => byte === other.signature[i])
+    equalBytes(one.signature, other.signature)
   );
 }
