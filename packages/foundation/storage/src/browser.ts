@@ -1,12 +1,13 @@
 // In a bundle for browsers, each import of `#node/...` leads to this file.
-import { NodeOnlyError } from "@coterie/options";
-import { checksumByTables } from "./journal/checksum-tables.ts";
 
-export { checksumByTables as checksum };
+import { NodeOnlyError } from "@coterie/options";
+import { crc32ByTables } from "@coterie/ports";
+
+export { crc32ByTables as checksum };
 
 export function crc32(data: Uint8Array | string, seed = 0): number {
   const bytes = typeof data === "string" ? new TextEncoder().encode(data) : data;
-  return checksumByTables(bytes, 0, bytes.length, seed);
+  return crc32ByTables(bytes, 0, bytes.length, seed);
 }
 
 const advice = "In a browser, use memoryDisk.";

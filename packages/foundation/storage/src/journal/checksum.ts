@@ -1,5 +1,5 @@
 import { crc32 as native } from "node:zlib";
-import { checksumByTables } from "./checksum-tables.ts";
+import { crc32ByTables } from "@coterie/ports";
 
 /** The CRC-32 of bytes or of a text in UTF-8. `seed` is the checksum of the data before them. Also works in browsers. */
 export function crc32(data: Uint8Array | string, seed = 0): number {
@@ -15,5 +15,5 @@ const tableBytesMax = 256;
  */
 export function checksum(bytes: Uint8Array, from: number, to: number, seed: number): number {
   if (to - from > tableBytesMax) return native(bytes.subarray(from, to), seed);
-  return checksumByTables(bytes, from, to, seed);
+  return crc32ByTables(bytes, from, to, seed);
 }

@@ -1,8 +1,9 @@
 /** Slicing-by-8: Sarwate's table and seven derived tables process eight bytes per step. */
-const tables = makeTables();
+const tables: Int32Array = /* @__PURE__ */ makeTables();
 
-function makeTables(): Uint32Array {
-  const made = new Uint32Array(8 * 256);
+function makeTables(): Int32Array {
+  // Signed, so that every value is a small integer for the engine.
+  const made = new Int32Array(8 * 256);
   for (let byte = 0; byte < 256; byte++) {
     let sum = byte;
     for (let bit = 0; bit < 8; bit++) sum = sum & 1 ? (sum >>> 1) ^ 0xedb88320 : sum >>> 1;
@@ -15,8 +16,11 @@ function makeTables(): Uint32Array {
   return made;
 }
 
-/** Like `checksum`, without native code. */
-export function checksumByTables(bytes: Uint8Array, from: number, to: number, seed: number): number {
+/**
+ * The CRC-32 of `bytes[from, to)`, as `zlib.crc32` computes it. `seed` is the checksum of the data before them, or 0. For browsers,
+ * and for inputs so short that a call of native code would take longer.
+ */
+export function crc32ByTables(bytes: Uint8Array, from: number, to: number, seed: number): number {
   let sum = ~seed;
   let at = from;
   for (; at + 8 <= to; at += 8) {
