@@ -1,3 +1,4 @@
+import { Heap } from "@coterie/node-kit/internal";
 import type { Cancel, Clock } from "@coterie/ports";
 
 interface Wake {
@@ -19,8 +20,7 @@ const nearMs = 1;
 /** One timer for all groups: keeps their deadlines in a heap and only sets the host's timer for the earliest deadline. */
 export class SharedTimer implements Clock, Disposable {
   readonly #clock: Clock;
-  /** Binary heap by time, then number. */
-  #heap: Wake[] = [];
+  readonly #heap: Heap<Wake> = new Heap(before);
   #cancelled = 0;
   #next = 1;
   #armedFor = Number.POSITIVE_INFINITY;
@@ -51,24 +51,24 @@ export class SharedTimer implements Clock, Disposable {
     if (at > now && at <= now + nearMs && at < this.#armedFor)
       return this.#clock.wake(at, () => this.#isDisposed || fn());
     const wake: Wake = { at, number: this.#next++, fn };
-    this.#push(wake);
+    this.#heap.push(wake);
     this.#arm();
     return () => {
       if (wake.fn === null) return;
       wake.fn = null;
       this.#cancelled++;
-      if (this.#cancelled >= cancelledMax && this.#cancelled * 2 > this.#heap.length) this.#removeCancelled();
+      if (this.#cancelled >= cancelledMax && this.#cancelled * 2 > this.#heap.size) this.#removeCancelled();
     };
   }
 
   /** The number of wakes in the heap, including cancelled wakes that are still there. */
   get size(): number {
-    return this.#heap.length;
+    return this.#heap.size;
   }
 
   /** Sets the host's timer for the earliest wake. If that wake was cancelled, the timer does nothing. */
   #arm(): void {
-    const at = this.#heap[0]?.at ?? Number.POSITIVE_INFINITY;
+    const at = this.#heap.first?.at ?? Number.POSITIVE_INFINITY;
     if (at >= this.#armedFor) return;
     this.#disarm();
     this.#armedFor = at;
@@ -79,8 +79,8 @@ export class SharedTimer implements Clock, Disposable {
     this.#armedFor = Number.POSITIVE_INFINITY;
     const now = this.now();
     const due: Wake[] = [];
-    while (this.#heap.length > 0 && (this.#heap[0]!.at <= now || this.#heap[0]!.fn === null))
-      due.push(this.#pop());
+    while (this.#heap.size > 0 && (this.#heap.first!.at <= now || this.#heap.first!.fn === null))
+      due.push(this.#heap.removeAt(0));
     this.#arm();
     for (const wake of due) {
       const { fn } = wake;
@@ -90,54 +90,18 @@ export class SharedTimer implements Clock, Disposable {
     }
   }
 
-  #push(wake: Wake): void {
-    const heap = this.#heap;
-    let at = heap.length;
-    heap.push(wake);
-    while (at > 0) {
-      const parent = (at - 1) >> 1;
-      if (!before(wake, heap[parent]!)) break;
-      heap[at] = heap[parent]!;
-      at = parent;
-    }
-    heap[at] = wake;
-  }
-
-  #pop(): Wake {
-    const heap = this.#heap;
-    const first = heap[0]!;
-    const last = heap.pop()!;
-    if (heap.length > 0) sink(heap, 0, last);
-    return first;
-  }
-
   #removeCancelled(): void {
-    this.#heap = this.#heap.filter(({ fn }) => fn !== null);
+    this.#heap.keep(({ fn }) => fn !== null);
     this.#cancelled = 0;
-    for (let at = (this.#heap.length >> 1) - 1; at >= 0; at--) sink(this.#heap, at, this.#heap[at]!);
   }
 
   [Symbol.dispose](): void {
     this.#isDisposed = true;
     this.#disarm();
-    this.#heap = [];
+    this.#heap.keep(() => false);
   }
 }
 
 function before(a: Wake, b: Wake): boolean {
   return a.at < b.at || (a.at === b.at && a.number < b.number);
-}
-
-/** Puts `wake` at `from` or further down the heap, where it comes before all its children. */
-function sink(heap: Wake[], from: number, wake: Wake): void {
-  let at = from;
-  for (;;) {
-    let child = 2 * at + 1;
-    if (child >= heap.length) break;
-    if (child + 1 < heap.length && before(heap[child + 1]!, heap[child]!)) child++;
-    if (!before(heap[child]!, wake)) break;
-    heap[at] = heap[child]!;
-    at = child;
-  }
-  heap[at] = wake;
 }

@@ -1,3 +1,4 @@
+import { Heap } from "@coterie/node-kit/internal";
 import type { Cancel, Clock } from "@coterie/ports";
 import { ClockJumps } from "@coterie/service-kit/internal";
 import type { CronTimes } from "../cron/cron-times.ts";
@@ -26,8 +27,9 @@ export interface Timed {
 /** Lets any number of schedules wait for their next times, with one timer. A schedule that is due leaves the timetable. */
 export class Timetable {
   readonly #clock: Clock;
-  /** A binary heap, by time. */
-  readonly #heap: Timed[] = [];
+  readonly #heap: Heap<Timed> = new Heap(isBefore, (timed, place) => {
+    timed.place = place;
+  });
   #count = 0;
   #jumps: ClockJumps;
   #timer: { readonly end: number; cancel: Cancel } | undefined;
@@ -60,12 +62,12 @@ export class Timetable {
     this.#offsetMax = Math.max(this.#offsetMax, wall - now);
     timed.number ||= ++this.#count;
     this.#plan(timed, from);
-    if (this.#heap[0] === timed) this.#wait(now, wall);
+    if (this.#heap.first === timed) this.#wait(now, wall);
   }
 
   delete(timed: Timed): void {
     this.#remove(timed);
-    if (this.#heap.length > 0) return;
+    if (this.#heap.size > 0) return;
     this.#timer?.cancel();
     this.#timer = this.#outdated = undefined;
     this.#offsetMax = Number.NEGATIVE_INFINITY;
@@ -74,11 +76,11 @@ export class Timetable {
   #plan(timed: Timed, from: number): void {
     this.#remove(timed);
     timed.nextAt = timed.times.after(from) ?? Number.POSITIVE_INFINITY;
-    if (timed.nextAt < Number.POSITIVE_INFINITY) this.#settle(timed, this.#heap.length);
+    if (timed.nextAt < Number.POSITIVE_INFINITY) this.#heap.push(timed);
   }
 
   #wait(now: number, wall: number): void {
-    const first = this.#heap[0];
+    const first = this.#heap.first;
     if (first === undefined) return;
     this.#checkAt(now + (this.#outdated ? 0 : Math.max(0, Math.min(first.nextAt - wall, checkMs))));
   }
@@ -106,7 +108,7 @@ export class Timetable {
     const wall = this.#clock.wall();
     if (wall - now < this.#offsetMax - setBackMsMin) {
       // The corrected clock may have passed a time during the wait.
-      this.#outdated = { all: [...this.#heap], from: Math.ceil(wall - (now - this.#began)) };
+      this.#outdated = { all: [...this.#heap.items], from: Math.ceil(wall - (now - this.#began)) };
       this.#offsetMax = wall - now;
     }
     this.#began = now;
@@ -114,39 +116,18 @@ export class Timetable {
       if (timed.place >= 0 && timed.nextAt > wall) this.#plan(timed, this.#outdated!.from);
     if (this.#outdated?.all.length === 0) this.#outdated = undefined;
     const due: Timed[] = [];
-    while (due.length < perTurn.due && this.#heap.length > 0 && this.#heap[0]!.nextAt <= wall) {
-      due.push(this.#heap[0]!);
-      this.#remove(this.#heap[0]!);
+    while (due.length < perTurn.due && this.#heap.size > 0 && this.#heap.first!.nextAt <= wall) {
+      due.push(this.#heap.first!);
+      this.#remove(this.#heap.first!);
     }
     this.#wait(now, wall);
     for (const timed of due) timed.onDue(timed.nextAt);
   }
 
   #remove(timed: Timed): void {
-    const { place } = timed;
-    if (place < 0) return;
+    if (timed.place < 0) return;
+    this.#heap.removeAt(timed.place);
     timed.place = -1;
-    const last = this.#heap.pop()!;
-    if (last !== timed) this.#settle(last, place);
-  }
-
-  /** Puts a schedule into the free place `from`, and moves it up or down until the heap is in order. */
-  #settle(timed: Timed, from: number): void {
-    const heap = this.#heap;
-    let place = from;
-    const moveTo = (other: number): void => {
-      heap[place] = heap[other]!;
-      heap[place]!.place = place;
-      place = other;
-    };
-    while (place > 0 && isBefore(timed, heap[(place - 1) >> 1]!)) moveTo((place - 1) >> 1);
-    for (let child = 2 * place + 1; child < heap.length; child = 2 * place + 1) {
-      if (child + 1 < heap.length && isBefore(heap[child + 1]!, heap[child]!)) child++;
-      if (!isBefore(heap[child]!, timed)) break;
-      moveTo(child);
-    }
-    heap[place] = timed;
-    timed.place = place;
   }
 }
 
