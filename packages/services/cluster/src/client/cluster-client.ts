@@ -2,6 +2,7 @@ import type { Coordination } from "@coterie/coordination";
 import type { DocumentOpener, DocumentServer } from "@coterie/crdt-sync";
 import type { Membership } from "@coterie/gossip";
 import { type Deadline, endsWithin, type Host, StoppedError } from "@coterie/node-kit";
+import { MetricsText } from "@coterie/node-kit/internal";
 import type { Definitions, Objects } from "@coterie/objects";
 import { reachJobs } from "@coterie/objects/internal";
 import { remoteObjects } from "@coterie/objects/internal/remote";
@@ -271,13 +272,12 @@ export class ClusterClient implements ClusterHandle {
         Object.keys(this.status().groups),
         this.#view.measurements,
       );
-    const all = Object.entries(this.metrics()).map(([key, value]) => {
+    const text = new MetricsText();
+    for (const [key, value] of Object.entries(this.metrics())) {
       const name = `coterie_${key}${key in workerCounters ? "_total" : ""}`;
-      const help = workerCounters[key] ?? `The value of ${key} in metrics().`;
-      const type = name.endsWith("_total") ? "counter" : "gauge";
-      return `# HELP ${name} ${help}\n# TYPE ${name} ${type}\n${name} ${value}\n`;
-    });
-    return all.join("");
+      text.add(name, value, workerCounters[key] ?? `The value of ${key} in metrics().`);
+    }
+    return text.toString();
   }
 
   async metricsHistory({ period, queue, ...wait }: MetricsHistoryOptions = {}): Promise<MetricsHistory> {
