@@ -13,13 +13,19 @@ export function refuseAsync(
     throw new ErrorClass(advice(name));
 }
 
+/** Whether `await` would wait for the value. */
+export function isPromise(value: unknown): boolean {
+  if (typeof value !== "object" && typeof value !== "function") return false;
+  return typeof (value as { then?: unknown } | null)?.then === "function";
+}
+
 /** Returns the result of the callback `name`. Throws if it is a promise. */
 export function syncResult<Result>(
   name: string,
   result: Result,
   ErrorClass: OptionErrorClass = OptionError,
 ): Result {
-  if (typeof (result as Partial<PromiseLike<unknown>> | undefined)?.then !== "function") return result;
+  if (!isPromise(result)) return result;
   // An unhandled rejection would end the process.
   if (result instanceof Promise) result.catch(() => {});
   throw new ErrorClass(advice(name));

@@ -1,10 +1,10 @@
 export type { AllowUndefined } from "./allow-undefined.ts";
-export { refuseAsync, syncResult } from "./callbacks.ts";
-export { NodeOnlyError, OptionError } from "./errors.ts";
+export { isPromise, refuseAsync, syncResult } from "./callbacks.ts";
+export { NodeOnlyError, OptionError, type OptionErrorClass } from "./errors.ts";
 export { parseExactJson } from "./exact-json.ts";
 export { shareClass } from "./share-class.ts";
 export { type Chosen, chooseOptions, type OptionRule, type OptionTable } from "./table.ts";
 export { decodeTextFile, plainValue, splitList, unexpandedVariable, unquote } from "./text.ts";
 export { parseDuration, parseSwitch, parseTime } from "./typed-values.ts";
-export { nearest, refuseUnknown, warnOfSetting } from "./unknown.ts";
+export { isPlainObject, nearest, refuseUnknown, warnOfSetting } from "./unknown.ts";
 export { divertWarnings, emitWarning, type WarningListener } from "./warnings.ts";

@@ -1,5 +1,3 @@
-// The original of this file is in @coterie/options. Packages that must not load it have a copy, which a test keeps identical.
-
 interface ErrorClass {
   readonly name: string;
   readonly prototype: Error;

@@ -25,6 +25,13 @@ export function refuseUnknown(
   }
 }
 
+/** Whether a value can be options. A function that is used as a callback gets an index or an event in their place. */
+export function isPlainObject(value: unknown): boolean {
+  if (typeof value !== "object" || value === null) return false;
+  const prototype: unknown = Object.getPrototypeOf(value);
+  return prototype === null || Object.getPrototypeOf(prototype) === null;
+}
+
 /** The warnings emitted so far. A program may make the same call thousands of times. */
 const emitted: Set<string> = new Set();
 const emittedMax = 1_000;

@@ -1,5 +1,5 @@
 /** Logical clocks: causal order of events, and which events replicas have seen. */
-export type { AllowUndefined } from "./allow-undefined.ts";
+export type { AllowUndefined } from "@coterie/options";
 export { type CrdtVersion, compare } from "./compare.ts";
 export { causalContext, mutableCausalContext } from "./context/causal-context.ts";
 export { decodeCausalContext, encodeCausalContext } from "./context/codec.ts";

@@ -1,3 +1,4 @@
+import { isPlainObject, isPromise } from "@coterie/options";
 import { InvalidArgumentError } from "./errors.ts";
 
 /** Returns the option's value. Throws if the value is not an integer, or is less than `least`. */
@@ -20,8 +21,7 @@ export function checkFunction(method: string, value: unknown): void {
 
 /** Returns the result of a transaction. Throws if it is a promise, because later edits would be outside the transaction. */
 export function checkReturned<T>(returned: T): T {
-  if (typeof (returned as { readonly then?: unknown } | null | undefined)?.then !== "function")
-    return returned;
+  if (!isPromise(returned)) return returned;
   throw new InvalidArgumentError(
     "The function passed to transact returned a promise, but a transaction ends when its function returns. Await what you " +
       "need first, then call transact. Changes made before the first await were kept.",
@@ -82,15 +82,10 @@ export function checkAlwaysOn(name: string, value: unknown): void {
 /** Throws for an unknown option. Only a plain object counts as options, because a callback gets an index or an event here. */
 export function refuseUnknown(call: string, options: object | undefined, names: readonly string[]): void {
   for (const name in options)
-    if (!names.includes(name) && options[name as never] !== undefined && isPlain(options))
+    if (!names.includes(name) && options[name as never] !== undefined && isPlainObject(options))
       throw new InvalidArgumentError(
         `${call}: Unknown option ${describe(name)}. Valid options: ${names.join(", ")}.`,
       );
-}
-
-function isPlain(value: object): boolean {
-  const prototype: unknown = Object.getPrototypeOf(value);
-  return prototype === null || Object.getPrototypeOf(prototype) === null;
 }
 
 /**

@@ -1,5 +1,5 @@
-import type { AllowUndefined } from "../allow-undefined.ts";
-import { refuseUnknown } from "../callbacks.ts";
+import type { AllowUndefined } from "@coterie/options";
+import { checkOptions } from "../arguments.ts";
 import { causalContext, mutableCausalContext } from "../context/causal-context.ts";
 import { gapsMax } from "../context/intervals.ts";
 import type { DotRange, MutableCausalContext } from "../context/types.ts";
@@ -67,7 +67,7 @@ export function createCausalDelivery<Payload>(
   id: ReplicaId,
   options: AllowUndefined<CausalDeliveryOptions> = {},
 ): CausalDelivery<Payload> {
-  refuseUnknown("createCausalDelivery", options, ["heldMax", "delivered"]);
+  checkOptions("createCausalDelivery", options, ["heldMax", "delivered"]);
   return new Delivery(id, options as CausalDeliveryOptions);
 }
 

@@ -1,5 +1,5 @@
 import { escapeXml } from "@coterie/ports";
-import { refuseUnknown } from "../callbacks.ts";
+import { checkOptions } from "../arguments.ts";
 import { historyOf, type LoggedEvent, type PlacedEvent } from "./history.ts";
 
 export interface DiagramOptions {
@@ -35,7 +35,7 @@ const style = `
  * Deterministic. Throws `InvalidHistoryError` for contradicting stamps, and `TooLargeError` for more than 10,000 events.
  */
 export function spaceTimeDiagram(log: readonly LoggedEvent[], options: DiagramOptions = {}): string {
-  refuseUnknown("spaceTimeDiagram", options, ["title"]);
+  checkOptions("spaceTimeDiagram", options, ["title"]);
   const { processes, events } = historyOf(log);
   const columns = new Map(processes.map((id, column) => [id, marginSide + column * columnWidth]));
   const x = (event: PlacedEvent): number => columns.get(event.process)!;

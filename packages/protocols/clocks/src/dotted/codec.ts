@@ -1,8 +1,8 @@
+import { syncResult } from "@coterie/options";
 import { readIds, writeIds } from "../bytes/ids.ts";
 import { kind } from "../bytes/kind.ts";
 import { Reader } from "../bytes/reader.ts";
 import { Writer } from "../bytes/writer.ts";
-import { syncResult } from "../callbacks.ts";
 import { InvalidArgumentError } from "../errors.ts";
 import { type DottedEntry, type DottedVersionVectorSet, dottedVersionVectorSet, entriesOf } from "./set.ts";
 
@@ -30,7 +30,7 @@ export function encodeDottedVersionVectorSet<Value>(
 /** The writer would store a string as zeros, under a valid checksum. It copies any list of bytes correctly. */
 function checkedBytes(bytes: Uint8Array): Uint8Array {
   if (bytes?.BYTES_PER_ELEMENT === 1) return bytes;
-  syncResult("encodeValue", bytes);
+  syncResult("encodeValue", bytes, InvalidArgumentError);
   // A plain array may rely on the conversion to bytes, as in [n >> 8, n, true].
   const isValid = Array.isArray(bytes) ? (value: unknown) => !Number.isNaN(Number(value ?? 0)) : fitsByte;
   if (Number.isInteger(bytes?.length) && Array.prototype.every.call(bytes, isValid)) return bytes;
@@ -69,5 +69,5 @@ function readValue<Value>(reader: Reader, decodeValue: (bytes: Uint8Array) => Va
   } catch (cause) {
     return reader.fail("The decoder rejected a value", cause);
   }
-  return syncResult("decodeValue", value);
+  return syncResult("decodeValue", value, InvalidArgumentError);
 }

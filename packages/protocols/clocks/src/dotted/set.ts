@@ -1,4 +1,5 @@
-import { isPromise, numberResult, refuseAsync, syncResult } from "../callbacks.ts";
+import { isPromise, refuseAsync, syncResult } from "@coterie/options";
+import { numberResult } from "../arguments.ts";
 import { InvalidArgumentError, TooLargeError } from "../errors.ts";
 import { type Comparable, type Ordering, orderingOf } from "../ordering.ts";
 import { assertCounter, assertReplicaId, type ReplicaId, replicasMax, show, successor } from "../replica.ts";
@@ -178,7 +179,7 @@ class DottedSet<Value> implements DottedVersionVectorSet<Value> {
   }
 
   last(order: ValueOrder<Value>): Value | undefined {
-    refuseAsync("order", order);
+    refuseAsync("order", order, InvalidArgumentError);
     const values = this.values();
     return values.length === 0 ? undefined : newest(values, order);
   }
@@ -188,11 +189,14 @@ class DottedSet<Value> implements DottedVersionVectorSet<Value> {
     if (siblings.length < 2) return this;
     const value = resolve(siblings);
     // In a set of promises, the result is a promise too.
-    return this.update(id, siblings.some(isPromise) ? value : syncResult("resolve", value));
+    return this.update(
+      id,
+      siblings.some(isPromise) ? value : syncResult("resolve", value, InvalidArgumentError),
+    );
   }
 
   lastWriterWins(id: ReplicaId, order: ValueOrder<Value>): DottedVersionVectorSet<Value> {
-    refuseAsync("order", order);
+    refuseAsync("order", order, InvalidArgumentError);
     return this.reconcile(id, (siblings) => newest(siblings, order));
   }
 
@@ -200,7 +204,9 @@ class DottedSet<Value> implements DottedVersionVectorSet<Value> {
     return make(
       this.entries.map((entry) => ({
         ...entry,
-        values: entry.values.map((value) => syncResult("The function passed to map", change(value))),
+        values: entry.values.map((value) =>
+          syncResult("The function passed to map", change(value), InvalidArgumentError),
+        ),
       })),
     );
   }

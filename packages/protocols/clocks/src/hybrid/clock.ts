@@ -1,5 +1,5 @@
-import type { AllowUndefined } from "../allow-undefined.ts";
-import { refuseAsync, refuseUnknown, syncResult } from "../callbacks.ts";
+import { type AllowUndefined, refuseAsync, syncResult } from "@coterie/options";
+import { checkOptions } from "../arguments.ts";
 import { CeilingReachedError, ClockDriftError, InvalidArgumentError } from "../errors.ts";
 import { show } from "../replica.ts";
 import { type HybridStamp, hybridStamp, logicalMax, wallMsMax } from "./stamp.ts";
@@ -49,7 +49,7 @@ export function createHybridClock(
   wall: WallClock,
   options: AllowUndefined<HybridClockOptions> = {},
 ): HybridClock {
-  refuseUnknown("createHybridClock", options, ["driftMaxMs", "last", "ceiling"]);
+  checkOptions("createHybridClock", options, ["driftMaxMs", "last", "ceiling"]);
   return new Clock(wall, options as HybridClockOptions);
 }
 
@@ -64,7 +64,7 @@ class Clock implements HybridClock {
   constructor(wall: WallClock, { driftMaxMs = 60_000, last = hybridStamp(0), ceiling }: HybridClockOptions) {
     if (typeof wall?.wall !== "function")
       throw new InvalidArgumentError("A hybrid clock requires the machine's clock as { wall(): number }.");
-    refuseAsync("wall", wall.wall);
+    refuseAsync("wall", wall.wall, InvalidArgumentError);
     assertMs("driftMaxMs", driftMaxMs);
     this.#wall = wall;
     this.#driftMaxMs = driftMaxMs;
@@ -118,7 +118,7 @@ class Clock implements HybridClock {
   }
 
   #wallMs(): number {
-    const wallMs = Math.floor(syncResult("wall", this.#wall.wall()));
+    const wallMs = Math.floor(syncResult("wall", this.#wall.wall(), InvalidArgumentError));
     if (!(wallMs >= 0 && wallMs <= wallMsMax))
       throw new InvalidArgumentError(
         `The machine's clock returned ${wallMs} ms, which is not a valid time since 1970.`,

@@ -1,4 +1,5 @@
-import { numberResult, refuseAsync, syncResult } from "../callbacks.ts";
+import { refuseAsync, syncResult } from "@coterie/options";
+import { numberResult } from "../arguments.ts";
 import { InvalidArgumentError } from "../errors.ts";
 import type { Dot, ReplicaId } from "../replica.ts";
 import {
@@ -35,7 +36,7 @@ export function prune(
   if (typeof policy !== "function")
     throw new InvalidArgumentError("prune() needs a policy: retired(), keepHighest() or your own function.");
   const entries = [...snapshotOf(vector)];
-  const selected = syncResult("policy", policy(entries)) ?? [];
+  const selected = syncResult("policy", policy(entries), InvalidArgumentError) ?? [];
   if (typeof selected[Symbol.iterator] !== "function")
     throw new InvalidArgumentError("policy must return a list of the replica ids to drop.");
   const ids = new Set(selected);
@@ -55,7 +56,7 @@ export function retired(ids: Iterable<ReplicaId>): PrunePolicy {
 
 /** Keeps the `sizeMax` entries with the highest rank. Ties are broken by id, so that all processes get the same result. */
 export function keepHighest(sizeMax: number, rank: (entry: Dot) => number): PrunePolicy {
-  refuseAsync("rank", rank);
+  refuseAsync("rank", rank, InvalidArgumentError);
   return (entries) =>
     entries
       .map((entry) => ({ id: entry.id, rank: numberResult("rank", rank(entry)) }))
