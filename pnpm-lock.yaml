@@ -2802,6 +2802,9 @@ importers:
       '@coterie/options':
         specifier: workspace:^
         version: link:../../foundation/options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../../foundation/ports
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*

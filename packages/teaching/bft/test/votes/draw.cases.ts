@@ -9,7 +9,7 @@ test("the drawing shows all votes, marks contradicting validators, and escapes t
     { ...vote, kind: 1, validator: "b", block: "" },
     { ...vote, kind: 1, validator: "b", block: "Y" },
   ]);
-  t.true(svg.includes("&lt;b>X") && !svg.includes("<b>"));
+  t.true(svg.includes("&lt;b&gt;X") && !svg.includes("<b>"));
   t.regex(svg, /fill="#c92a2a" font-weight="bold">b</);
   t.notRegex(svg, /fill="#c92a2a" font-weight="bold">a</);
   t.true(drawHeight(validators({ a: 1 }), []).startsWith("<svg"));
