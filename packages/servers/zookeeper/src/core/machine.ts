@@ -12,7 +12,7 @@ import { code, KeeperException, op } from "./codes.ts";
 import { commands } from "./command-codec.ts";
 import type { ClientWrite, Command, Operation, Reply, Result } from "./commands.ts";
 import { endReconfiguration } from "./reconfiguration.ts";
-import { type Session, Sessions } from "./sessions.ts";
+import { Sessions } from "./sessions.ts";
 import { readSnapshot, type State, writeSnapshot } from "./snapshot.ts";
 import { type Change, Tree, type WriteContext } from "./tree.ts";
 import { multi, write } from "./writes.ts";
