@@ -35,8 +35,8 @@ export const defined = (runs) =>
   );
 
 /** Starts the run "1" of the workflow `flow`, and lets it go as far as it can. */
-export async function started(t: ExecutionContext, runs, input?) {
-  const objects = await testObjects(defined(runs));
+export async function started(t: ExecutionContext, runs, input?, options = {}) {
+  const objects = await testObjects(defined(runs), options);
   t.teardown(() => objects[Symbol.asyncDispose]());
   const flow = objects.get("flow", "1");
   const inspect = async () => {

@@ -207,14 +207,19 @@ test.serial(
     const { log, step } = bench("ship");
     const unbooked = Promise.withResolvers<void>();
     let options = {};
-    const { objects, flow, inspect } = await started(t, {
-      flow: (run) =>
-        step(run, "ship").catch(async () => {
-          await run.step("unbook", () => unbooked.promise);
-          await step(run, "refund", options);
-          await run.sleep("s", 5_000);
-        }),
-    });
+    const { objects, flow, inspect } = await started(
+      t,
+      {
+        flow: (run) =>
+          step(run, "ship").catch(async () => {
+            await run.step("unbook", () => unbooked.promise);
+            await step(run, "refund", options);
+            await run.sleep("s", 5_000);
+          }),
+      },
+      undefined,
+      { workWaitMs: 500 },
+    );
     await flow.cancel();
     unbooked.resolve();
     await objects.advance(1_000);
