@@ -1,10 +1,7 @@
 import { isInternal } from "../../../tools/launch/projects.mjs";
 
-/**
- * Entry points that only our protocols use, or that are separate only so that a bundle can leave out the rest. Their packages'
- * pages describe them.
- */
-const separateModules = /^@coterie\/(replication.*|node-kit\/.+|storage\/errors|cluster\/thread)$/;
+/** Entry points that are separate only so that a bundle can leave out the rest. Their packages' pages describe them. */
+const separateModules = /^@coterie\/(node-kit\/.+|storage\/errors|cluster\/thread)$/;
 
 /** Whether the API reference leaves out an entry point. */
 export const isPlumbing = (entry: string): boolean => isInternal(entry) || separateModules.test(entry);

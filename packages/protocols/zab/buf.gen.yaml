@@ -5,7 +5,7 @@ plugins:
     out: src/gen
     opt:
       - Mlog.proto=@coterie/log-engine
-      - Mleader.proto=@coterie/replication
+      - Mleader.proto=@coterie/replication/internal
       - esModuleInterop=true
       - importSuffix=.ts
       - forceLong=number

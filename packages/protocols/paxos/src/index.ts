@@ -1,6 +1,6 @@
 export { ChangedReplayError, StateCorruptError } from "@coterie/log-engine";
 export { NewerDataError } from "@coterie/node-kit";
-export type * from "@coterie/replication/types";
+export type * from "@coterie/replication/internal/types";
 export {
   AnswerForgottenError,
   NoJsonError,

@@ -1,6 +1,6 @@
 import { type Chosen, chooseOptions, type OptionTable } from "@coterie/options";
 import { isNodeId, type NodeId } from "@coterie/ports";
-import type { ConsensusGroupsOptions, ConsensusOptions } from "@coterie/replication";
+import type { ConsensusGroupsOptions, ConsensusOptions } from "@coterie/replication/internal";
 import { type ByteCodec, values } from "@coterie/state-machine";
 import { type Quorums, quorumsOf } from "./core/quorums.ts";
 import { OptionError } from "./errors.ts";

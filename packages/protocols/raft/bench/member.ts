@@ -2,7 +2,7 @@
 // module that exports `createRaft`, or what takes its place, as `open`.
 import { type Answer, type Figures, load, type Order, serve, type Usage } from "@coterie/bench";
 import { createHost } from "@coterie/host";
-import { Proposal } from "@coterie/replication";
+import { Proposal } from "@coterie/replication/internal";
 import { bytes, type StateMachine } from "@coterie/state-machine";
 import { createRpc, type Method } from "@coterie/transport";
 import type { createRaft, Raft } from "../src/index.ts";

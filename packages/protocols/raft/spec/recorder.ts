@@ -1,7 +1,7 @@
 // Turns what the real cores do into the steps of group.pml. It only names the changes; the specification judges them.
 import type { NodeId } from "@coterie/host";
 import type { Member } from "@coterie/log-engine";
-import type { ConsensusProtocol, LeaderBody, LeaderMessage } from "@coterie/replication";
+import type { ConsensusProtocol, LeaderBody, LeaderMessage } from "@coterie/replication/internal";
 import { groupIdOf, type HeldCharter, logIdOf } from "@coterie/replication/test/internals";
 import type { Step } from "@coterie/test-support/spin";
 import type { Body, State } from "../src/core/election.ts";

@@ -2,7 +2,7 @@
 import type { NodeId, Random } from "@coterie/host";
 import { type Command, Registers } from "@coterie/log-engine/contract";
 import { sleepUntil } from "@coterie/node-kit";
-import { openConsensus } from "@coterie/replication";
+import { openConsensus } from "@coterie/replication/internal";
 import { World } from "@coterie/simulation";
 import type { Step } from "@coterie/test-support/spin";
 import { createRaft, FirstMembersError, type Raft, recoverQuorum } from "../src/index.ts";

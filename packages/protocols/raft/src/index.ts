@@ -1,7 +1,7 @@
 export { ChangedReplayError, StateCorruptError } from "@coterie/log-engine";
 export { NewerDataError } from "@coterie/node-kit";
-export type { GroupCopies } from "@coterie/replication";
-export type * from "@coterie/replication/types";
+export type { GroupCopies } from "@coterie/replication/internal";
+export type * from "@coterie/replication/internal/types";
 export {
   AnswerForgottenError,
   NoJsonError,

@@ -1,4 +1,4 @@
-import type { ConsensusGroupsOptions, ConsensusOptions } from "@coterie/replication";
+import type { ConsensusGroupsOptions, ConsensusOptions } from "@coterie/replication/internal";
 
 /** Options of `createRaft`. Durations are in milliseconds, sizes in bytes. Use the same options on every member. */
 export interface RaftOptions<Command, Result, Query, Answer>

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Configuration, Entry, JournalRecord, SnapshotMessage, SnapshotMeta } from "@coterie/log-engine";
-import { HardState } from "@coterie/replication";
+import { HardState } from "@coterie/replication/internal";
 import test from "ava";
 import { Message } from "../src/gen/raft.ts";
 

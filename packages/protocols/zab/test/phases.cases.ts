@@ -1,5 +1,5 @@
 import { Log } from "@coterie/log-engine";
-import { defaultLeaderOptions } from "@coterie/replication";
+import { defaultLeaderOptions } from "@coterie/replication/internal";
 import test from "ava";
 import { agreesUpTo } from "../src/core/synchronisation.ts";
 import { Cores, commands, type Envelope } from "./support/cores.ts";

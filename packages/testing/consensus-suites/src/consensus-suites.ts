@@ -1,6 +1,6 @@
 import { type Command, logWorkload, Registers } from "@coterie/log-engine/contract";
 import type { Host } from "@coterie/node-kit";
-import type { ConsensusOptions } from "@coterie/replication";
+import type { ConsensusOptions } from "@coterie/replication/internal";
 import type { RegisterCall, Settings, Suite, Workload } from "@coterie/simulation";
 import { type Call, meddled, type RegistersMember } from "./calls.ts";
 import { leaderInvariants } from "./invariants.ts";

@@ -1,7 +1,7 @@
 import { type Command, Registers } from "@coterie/log-engine/contract";
 import type { Host, Random } from "@coterie/node-kit";
 import type { NodeId } from "@coterie/ports";
-import type { ConsensusGroups, ConsensusGroupsOptions } from "@coterie/replication";
+import type { ConsensusGroups, ConsensusGroupsOptions } from "@coterie/replication/internal";
 import { type Invariant, type RegisterCall, registers, type Suite } from "@coterie/simulation";
 import type { RegistersMember as Member } from "./calls.ts";
 import { leaderInvariants } from "./invariants.ts";

@@ -22,7 +22,7 @@ import {
   type QuorumRecoveryReport,
   recoverGroups as recoverGroupsOf,
   recoverQuorum as recoverQuorumOf,
-} from "@coterie/replication";
+} from "@coterie/replication/internal";
 import { ballotStep } from "../core/log/ballots.ts";
 import { PaxosCore } from "../core/log/paxos-core.ts";
 import type { Body } from "../core/log/state.ts";

@@ -9,7 +9,7 @@ import {
   type MemberState,
   mayCampaign,
   restartElectionTimer,
-} from "@coterie/replication";
+} from "@coterie/replication/internal";
 import type { Message, VoteRequest, VoteResponse } from "../gen/raft.ts";
 
 // Leader election (§5.2). The election timeout is drawn in election-timeout.ts.

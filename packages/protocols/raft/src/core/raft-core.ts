@@ -8,7 +8,7 @@ import {
   type LeaderOptions,
   leaderIsAlive,
   MemberState,
-} from "@coterie/replication";
+} from "@coterie/replication/internal";
 import * as errors from "../errors.ts";
 import {
   type Body,

@@ -23,7 +23,7 @@ import {
   type QuorumRecoveryReport,
   recoverGroups as recoverGroupsOf,
   recoverQuorum as recoverQuorumOf,
-} from "@coterie/replication";
+} from "@coterie/replication/internal";
 import type { Body } from "../core/election.ts";
 import { RaftCore } from "../core/raft-core.ts";
 import * as errors from "../errors.ts";

@@ -1,6 +1,6 @@
 import { seededRandom } from "@coterie/host";
 import { type JournalRecord, Recovery } from "@coterie/log-engine";
-import { defaultLeaderOptions } from "@coterie/replication";
+import { defaultLeaderOptions } from "@coterie/replication/internal";
 import test from "ava";
 import { RaftCore } from "../../src/core/raft-core.ts";
 import { body, Cores, commands, type Envelope, isKind, recordsOf } from "../support/cores.ts";

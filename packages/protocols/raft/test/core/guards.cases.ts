@@ -1,6 +1,6 @@
 // A core refuses invalid options, and stops rather than break a rule of the algorithm.
 
-import { defaultLeaderOptions } from "@coterie/replication";
+import { defaultLeaderOptions } from "@coterie/replication/internal";
 import { Forwarding } from "@coterie/replication/test/internals";
 import test from "ava";
 import { Cores } from "../support/cores.ts";

@@ -3,7 +3,7 @@
 import { voters } from "@coterie/consensus-suites/test/running-cores";
 import { entry } from "@coterie/consensus-suites/test/single-messages";
 import { Configuration, EntryKind } from "@coterie/log-engine";
-import { HardState } from "@coterie/replication";
+import { HardState } from "@coterie/replication/internal";
 import { earlierId } from "@coterie/replication/test/internals";
 import test from "ava";
 import { commands } from "../support/cores.ts";

@@ -1,5 +1,5 @@
 import { reachedByQuorum, tally } from "@coterie/log-engine";
-import type { WantedMembers } from "@coterie/replication";
+import type { WantedMembers } from "@coterie/replication/internal";
 import test from "ava";
 import { body, Cores, commands, isKind } from "../support/cores.ts";
 

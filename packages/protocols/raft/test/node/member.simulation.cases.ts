@@ -4,7 +4,7 @@ import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 import { withHost } from "@coterie/host";
 import { Registers } from "@coterie/log-engine/contract";
 import { NodeHealth } from "@coterie/node-kit";
-import { openConsensus, openConsensusGroups } from "@coterie/replication";
+import { openConsensus, openConsensusGroups } from "@coterie/replication/internal";
 import { ConsensusChecks } from "@coterie/replication/test/internals";
 import { World } from "@coterie/simulation";
 import { outcomeOf } from "@coterie/test-support";

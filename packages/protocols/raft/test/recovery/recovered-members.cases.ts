@@ -1,7 +1,7 @@
 // What a recovery makes of each kind of configuration, on journals that the test writes.
 import { Configuration, EntryKind, JournalRecord } from "@coterie/log-engine";
 import { inStoredGroup, SharedJournal } from "@coterie/log-engine/internal";
-import { HardState, recoverGroups, recoverQuorum } from "@coterie/replication";
+import { HardState, recoverGroups, recoverQuorum } from "@coterie/replication/internal";
 import { isFromBeforeRecovery, withoutRecovery, withRecovery } from "@coterie/replication/test/internals";
 import { memoryDisk, openJournal } from "@coterie/storage";
 import test from "ava";

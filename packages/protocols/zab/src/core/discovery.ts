@@ -1,6 +1,6 @@
 import { votersExcept } from "@coterie/log-engine";
 import type { NodeId } from "@coterie/ports";
-import { becomeFollower, countVotes, hasVotedFor, restartElectionTimer } from "@coterie/replication";
+import { becomeFollower, countVotes, hasVotedFor, restartElectionTimer } from "@coterie/replication/internal";
 import type { AckEpoch } from "../gen/zab.ts";
 import { historyOf, isAhead } from "./history.ts";
 import type { State } from "./state.ts";

@@ -1,6 +1,12 @@
 import { votersExcept } from "@coterie/log-engine";
 import type { NodeId } from "@coterie/ports";
-import { becomeFollower, countVotes, giveWay, leaderIsAlive, mayCampaign } from "@coterie/replication";
+import {
+  becomeFollower,
+  countVotes,
+  giveWay,
+  leaderIsAlive,
+  mayCampaign,
+} from "@coterie/replication/internal";
 import type { Notification } from "../gen/zab.ts";
 import { discover } from "./discovery.ts";
 import { historyOf, isAhead } from "./history.ts";

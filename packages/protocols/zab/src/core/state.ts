@@ -1,5 +1,5 @@
 import type { NodeId } from "@coterie/ports";
-import { MemberState } from "@coterie/replication";
+import { MemberState } from "@coterie/replication/internal";
 import type { History, Message } from "../gen/zab.ts";
 
 export type Body = NonNullable<Message["body"]>;

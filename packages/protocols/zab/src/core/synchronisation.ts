@@ -1,5 +1,5 @@
 import type { Log } from "@coterie/log-engine";
-import { becomeLeader } from "@coterie/replication";
+import { becomeLeader } from "@coterie/replication/internal";
 import type { History } from "../gen/zab.ts";
 import type { State } from "./state.ts";
 

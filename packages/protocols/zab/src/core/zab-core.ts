@@ -8,7 +8,7 @@ import {
   type LeaderOptions,
   leaderIsAlive,
   mayCampaign,
-} from "@coterie/replication";
+} from "@coterie/replication/internal";
 import * as errors from "../errors.ts";
 import { discover, onAckEpoch, onNewEpoch, ownEpochStored } from "./discovery.ts";
 import { electSoon, look, onLook, onNominate, onNotification } from "./election.ts";

@@ -21,7 +21,7 @@ import {
   type QuorumRecoveryReport,
   recoverGroups as recoverGroupsOf,
   recoverQuorum as recoverQuorumOf,
-} from "@coterie/replication";
+} from "@coterie/replication/internal";
 import type { Body } from "../core/state.ts";
 import { ZabCore } from "../core/zab-core.ts";
 import * as errors from "../errors.ts";

@@ -8,7 +8,7 @@ import { PartStack } from "@coterie/host/internal";
 import { errorText, type Host, openLog } from "@coterie/node-kit";
 import { useMiddleware } from "@coterie/node-kit/internal";
 import { refuseUnknown } from "@coterie/options";
-import { consensusOptionNames } from "@coterie/replication";
+import { consensusOptionNames } from "@coterie/replication/internal";
 import { closedLinks } from "@coterie/service-kit/internal/node";
 import { memoryDisk } from "@coterie/storage";
 import { InsecureAddressError, keysFromSecrets } from "@coterie/transport";

@@ -4,7 +4,7 @@ import { Deadline, endsWithin, errorText, NewerDataError, withHost } from "@cote
 import { OptionError } from "@coterie/options";
 import type { NodeId, Wait } from "@coterie/ports";
 import type { RaftGroups } from "@coterie/raft";
-import { committedLogOf, refuseForwarded } from "@coterie/replication";
+import { committedLogOf, refuseForwarded } from "@coterie/replication/internal";
 import { realStateDisk } from "@coterie/service-kit/internal/disk";
 import type { Group } from "@coterie/service-kit/internal/node";
 import { addGroup } from "../peers/groups.ts";

@@ -2,7 +2,7 @@ import type { Membership } from "@coterie/gossip";
 import { PartStack } from "@coterie/host/internal";
 import { type Host, requireHost, withHost } from "@coterie/node-kit";
 import { createRaftGroups, type RaftGroupsOptions } from "@coterie/raft";
-import { placeLeaders } from "@coterie/replication";
+import { placeLeaders } from "@coterie/replication/internal";
 import { type Group, onOwnView, openCalls } from "@coterie/service-kit/internal/node";
 import type { ClusterHandle } from "../cluster.ts";
 import { NodeMeter } from "../metrics/node-meter.ts";

@@ -1,4 +1,4 @@
-import { committedLogOf } from "@coterie/replication";
+import { committedLogOf } from "@coterie/replication/internal";
 import { isAboutTokens, type RecordCommand, type RecordLog } from "../core/record.ts";
 import { changeTokens, noTokens, type TokenTable } from "../core/token-table.ts";
 

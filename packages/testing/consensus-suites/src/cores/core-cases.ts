@@ -1,5 +1,5 @@
 import type { LogCase } from "@coterie/log-engine/contract";
-import type { MessageBody } from "@coterie/replication";
+import type { MessageBody } from "@coterie/replication/internal";
 import { firstMembers } from "./different-first-members.ts";
 import { lostMessages } from "./lost-messages.ts";
 import { schedules } from "./schedules.ts";

@@ -1,6 +1,6 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import type { LogCase } from "@coterie/log-engine/contract";
-import type { MessageBody } from "@coterie/replication";
+import type { MessageBody } from "@coterie/replication/internal";
 import { commands } from "../../test/support/driven-cores.ts";
 import { Losses, Table, type TriedCore } from "./table.ts";
 

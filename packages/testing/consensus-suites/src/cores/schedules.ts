@@ -3,7 +3,7 @@ import { EntryKind } from "@coterie/log-engine";
 import type { LogCase } from "@coterie/log-engine/contract";
 import { type Random, seededRandom } from "@coterie/node-kit";
 import type { NodeId } from "@coterie/ports";
-import type { MessageBody } from "@coterie/replication";
+import type { MessageBody } from "@coterie/replication/internal";
 import type { CoresOptions, Member } from "../../test/support/driven-cores.ts";
 import { Table, type TriedCore } from "./table.ts";
 

@@ -1,6 +1,6 @@
 import { equal, ok } from "node:assert/strict";
 import type { LogCase } from "@coterie/log-engine/contract";
-import type { MessageBody } from "@coterie/replication";
+import type { MessageBody } from "@coterie/replication/internal";
 import { Table, type TriedCore } from "./table.ts";
 
 /** Cases for reads without a leader. */

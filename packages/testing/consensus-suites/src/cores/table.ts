@@ -1,4 +1,4 @@
-import type { MessageBody } from "@coterie/replication";
+import type { MessageBody } from "@coterie/replication/internal";
 import { Cores, type CoresOptions, type Envelope, type MakeCore } from "../../test/support/driven-cores.ts";
 
 /** The core under test. */

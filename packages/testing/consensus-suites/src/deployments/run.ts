@@ -2,7 +2,7 @@ import { inspect, isDeepStrictEqual } from "node:util";
 import { type Host, type Random, seededRandom } from "@coterie/node-kit";
 import type { AllowUndefined } from "@coterie/options";
 import type { NodeId } from "@coterie/ports";
-import type { ConsensusOptions } from "@coterie/replication";
+import type { ConsensusOptions } from "@coterie/replication/internal";
 import {
   type Operation,
   type Plan,

@@ -3,7 +3,7 @@
 import type { FirstMembers, LeaderInspection, Member, Members } from "@coterie/log-engine";
 import type { Host } from "@coterie/node-kit";
 import type { NodeId } from "@coterie/ports";
-import type { ConsensusGroupsHandle } from "@coterie/replication";
+import type { ConsensusGroupsHandle } from "@coterie/replication/internal";
 import type { Invariant, Stage, World } from "@coterie/simulation";
 import { leaderInvariants } from "../invariants.ts";
 import { lists, mayCommit, mayElect } from "../quorums.ts";

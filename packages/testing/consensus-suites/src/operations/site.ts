@@ -6,7 +6,7 @@ import type {
   ConsensusGroupsOptions,
   ConsensusOptions,
   QuorumRecovery,
-} from "@coterie/replication";
+} from "@coterie/replication/internal";
 import { type Operation, pick, type Settings, type Stage, type World } from "@coterie/simulation";
 import { type Copy, type Folder, type Founding, Group, isWitness, type Running } from "./group.ts";
 import { rowsMachine, type Written } from "./rows.ts";

@@ -21,7 +21,7 @@ import {
   type LeaderMessage,
   type LeaderOptions,
   type MessageBody,
-} from "@coterie/replication";
+} from "@coterie/replication/internal";
 
 type Effect<Body> = LogCoreEffect<LeaderMessage<Body>, LeaderEffect>;
 

@@ -1,6 +1,6 @@
 import { votersExcept } from "@coterie/log-engine";
 import type { NodeId } from "@coterie/ports";
-import { becomeFollower, countVotes, leaderIsAlive, mayCampaign } from "@coterie/replication";
+import { becomeFollower, countVotes, leaderIsAlive, mayCampaign } from "@coterie/replication/internal";
 import type { Polled } from "../../gen/paxos.ts";
 import { prepare } from "./prepare.ts";
 import type { State } from "./state.ts";

@@ -8,7 +8,7 @@ import {
   type LeaderOptions,
   leaderIsAlive,
   mayCampaign,
-} from "@coterie/replication";
+} from "@coterie/replication/internal";
 import * as errors from "../../errors.ts";
 import { onPoll, onPolled, poll } from "./election.ts";
 import {

@@ -9,7 +9,7 @@ import {
   isOverdue,
   mayCampaign,
   restartElectionTimer,
-} from "@coterie/replication";
+} from "@coterie/replication/internal";
 import type { Borrow, Lend, Promise as Promised } from "../../gen/paxos.ts";
 import { nextBallot } from "./ballots.ts";
 import type { Extent, State } from "./state.ts";

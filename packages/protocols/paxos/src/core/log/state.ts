@@ -1,6 +1,6 @@
 import { LogReader, type Members } from "@coterie/log-engine";
 import type { NodeId } from "@coterie/ports";
-import { MemberState } from "@coterie/replication";
+import { MemberState } from "@coterie/replication/internal";
 import type { Message } from "../../gen/paxos.ts";
 
 export type Body = NonNullable<Message["body"]>;

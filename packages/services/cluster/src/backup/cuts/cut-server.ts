@@ -5,7 +5,7 @@ import { bytesCodec, Deadline, type Host } from "@coterie/node-kit";
 import type { Method, Rpc } from "@coterie/node-kit/rpc";
 import type { Cancel, Codec } from "@coterie/ports";
 import type { RaftGroupsHandle } from "@coterie/raft";
-import { committedLogOf, holdProposals } from "@coterie/replication";
+import { committedLogOf, holdProposals } from "@coterie/replication/internal";
 import { type Group, nodeCall, type OpenGroups } from "@coterie/service-kit/internal/node";
 import { values } from "@coterie/state-machine";
 import { discard } from "./consistent-cut.ts";

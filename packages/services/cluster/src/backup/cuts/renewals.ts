@@ -1,4 +1,4 @@
-import { committedLogOf } from "@coterie/replication";
+import { committedLogOf } from "@coterie/replication/internal";
 import type { Group } from "@coterie/service-kit/internal/node";
 
 const entriesMax = 256;

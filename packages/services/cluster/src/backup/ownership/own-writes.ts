@@ -1,7 +1,7 @@
 // Tells a cluster's writes from the commands that it logs only because it runs.
 import { EntryKind } from "@coterie/log-engine";
 import { pausedKey } from "@coterie/objects/internal";
-import { committedLogOf } from "@coterie/replication";
+import { committedLogOf } from "@coterie/replication/internal";
 import type { Segment } from "../format/segment.ts";
 import type { UploaderParts } from "../upload/uploader-parts.ts";
 

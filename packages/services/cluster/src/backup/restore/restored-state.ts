@@ -3,7 +3,7 @@ import { type Entry, EntryKind, inTurns, logStart, type Position, type StateCopy
 import { inPieces } from "@coterie/log-engine/internal";
 import { type Host, sleep } from "@coterie/node-kit";
 import type { RaftGroupsHandle } from "@coterie/raft";
-import { fillLog } from "@coterie/replication";
+import { fillLog } from "@coterie/replication/internal";
 import { realStateDisk } from "@coterie/service-kit/internal/disk";
 import { Replica } from "@coterie/state-machine";
 import { isDamage, openSnapshots, type SnapshotStore } from "@coterie/storage";

@@ -2,7 +2,7 @@ import { nextInstant } from "@coterie/log-engine";
 import { Deadline, endsWithin, errorText, sleep } from "@coterie/node-kit";
 import type { Method } from "@coterie/node-kit/rpc";
 import type { Cancel } from "@coterie/ports";
-import { committedLogOf } from "@coterie/replication";
+import { committedLogOf } from "@coterie/replication/internal";
 import { nodeCall } from "@coterie/service-kit/internal/node";
 import type { BackupStatus } from "../../cluster.ts";
 import { ClusterBackupError } from "../../errors.ts";

@@ -1,6 +1,6 @@
 import type { CommittedLog, Entry } from "@coterie/log-engine";
 import type { Deadline } from "@coterie/node-kit";
-import { committedLogOf } from "@coterie/replication";
+import { committedLogOf } from "@coterie/replication/internal";
 import { commitIndexes } from "../cuts/consistent-cut.ts";
 import { entries as entriesCall } from "../cuts/cut-server.ts";
 import type { RemoteLog } from "../cuts/distributed-cut.ts";

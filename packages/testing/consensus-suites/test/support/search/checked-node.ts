@@ -1,6 +1,6 @@
 // A broken step of the safety proof seldom has consequences within one walk, so these checks look at the steps themselves.
 import { Configuration, EntryKind } from "@coterie/log-engine";
-import { HardState } from "@coterie/replication";
+import { HardState } from "@coterie/replication/internal";
 import { demand } from "@coterie/test-support/search/search";
 import { ChangingNode } from "./changing-node.ts";
 import { endOf, isAhead, nameOf, termOf } from "./names.ts";

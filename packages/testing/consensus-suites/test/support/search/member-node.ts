@@ -1,5 +1,5 @@
 import { logStart, Recovery } from "@coterie/log-engine";
-import { defaultLeaderOptions, HardState } from "@coterie/replication";
+import { defaultLeaderOptions, HardState } from "@coterie/replication/internal";
 import { logIdOf, rollCallAt } from "@coterie/replication/test/internals";
 import { demand } from "@coterie/test-support/search/search";
 import { fixedRandom, SearchedNode } from "@coterie/test-support/search/searched-node";

@@ -1,6 +1,6 @@
 import { bootstrap, EntryKind } from "@coterie/log-engine";
 import { FirstEntry, firstEntryHeadBytes } from "@coterie/log-engine/internal";
-import { HardState } from "@coterie/replication";
+import { HardState } from "@coterie/replication/internal";
 import { demand } from "@coterie/test-support/search/search";
 import { CalledNode } from "./called-node.ts";
 import { parseSurroundings } from "./histories.ts";
