@@ -55,6 +55,7 @@ export { Deadline, endsWithin, sleep, sleepUntil, within, withTimeLimit } from "
 export { type WaitFailures, Waiting } from "./time/waiting.ts";
 export { describeError, type ErrorInfo, messagesOf, rebuildError } from "./values/error-info.ts";
 export { Fifo } from "./values/fifo.ts";
+export { Heap } from "./values/heap.ts";
 export { findJsonLoss, type JsonLossOptions } from "./values/json-loss.ts";
 export { deleteOldest, oldestKey } from "./values/oldest.ts";
 export type { CannotBeStored, NoFaults, Storable } from "./values/storable.ts";

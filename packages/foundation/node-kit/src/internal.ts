@@ -5,7 +5,6 @@ export { handlerSignal } from "./handlers/handler-signal.ts";
 export * from "./handlers/hook.ts";
 export { checkMiddleware } from "./handlers/middleware.ts";
 export type { Reloader, RunningSchedule } from "./handlers/reloader.ts";
-export { Heap } from "./heap.ts";
 export { decorated } from "./host/decorated.ts";
 export { type DataFormat, formatOf, readFormatMarker } from "./host/folder-format.ts";
 export type { GroupRegister } from "./host/group-register.ts";

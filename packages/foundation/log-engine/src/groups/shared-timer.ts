@@ -1,4 +1,4 @@
-import { Heap } from "@coterie/node-kit/internal";
+import { Heap } from "@coterie/node-kit";
 import type { Cancel, Clock } from "@coterie/ports";
 
 interface Wake {

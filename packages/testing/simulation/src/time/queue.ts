@@ -1,4 +1,4 @@
-import { Heap } from "@coterie/node-kit/internal";
+import { Heap } from "@coterie/node-kit";
 import type { Event } from "../machine.ts";
 
 function before(a: Event, b: Event): boolean {
