@@ -88,7 +88,7 @@ jobs:
         if: ${{ !cancelled() }}
       - run: npm run nx -- packages @coterie/upgrades --from "$RUNNER_TEMP/release"
         if: ${{ !cancelled() }}
-      - run: .ci/install && LAST_RELEASE="$RUNNER_TEMP/release" npm test --prefix packages/protocols/commit -- test/participants/sqlite.trial.ts
+      - run: .ci/install && cd packages/protocols/commit && LAST_RELEASE="$RUNNER_TEMP/release" npx ava test/participants/sqlite.trial.ts
         if: ${{ !cancelled() }}
 
   # This suite runs what users deploy, so it gets more than its share of `simulate all`.
