@@ -50,7 +50,7 @@ export async function tryBug(name: string, bug: TestedBug, timeoutMs: number): P
         ...process.env,
         FORCE_COLOR: "0",
         EVERY_PLACE: "1",
-        NODE_OPTIONS: `--import=${pathToFileURL(join(import.meta.dirname, "plant-in-tests.ts")).href}`,
+        NODE_OPTIONS: `--conditions=@coterie/source --import=${pathToFileURL(join(import.meta.dirname, "plant-in-tests.ts")).href}`,
         COTERIE_PLANT: JSON.stringify({ ...bug, file, withinSeeds: 0 }),
       },
     },

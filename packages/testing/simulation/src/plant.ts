@@ -28,7 +28,7 @@ export interface Planted {
 
 /**
  * Plants a bug in this process: from now on the file is loaded with the change. Call it before the file is imported. For this
- * reason, `plant` has its own entry point, `@coterie/simulation/plant`, which imports nothing else. The source files are not
+ * reason, `plant` has its own entry point, `@coterie/simulation/plant`, which loads no protocol. The source files are not
  * changed, and production code needs no switches.
  *
  * Throws `PlantError` if the text does not occur exactly once in the file, because then the table of planted bugs is out of
