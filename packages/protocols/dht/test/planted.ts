@@ -49,7 +49,7 @@ export const planted = [
     file: "src/core/rebalancing/round.ts",
     find: "if (!this.otherOwners(arc).every((node) => !this.silent.has(node) && compared.get(node))) return false;",
     replace: "",
-    test: "test/nodes.simulation.test.ts",
+    test: "test/main.simulation.test.ts",
   },
   {
     name: "stale-values-return",

@@ -130,7 +130,7 @@ export const notFoundYet: readonly PlantedBug[] = [
   takeBack(
     "timer-after-closing",
     "A duty whose task comes back has two timers, and closing cancels only one.",
-    "../foundation/service-blocks/src/leader-duty.ts",
+    "service-kit/src/blocks/leader-duty.ts",
     "this.#changes++",
     "this.#changes = task?.id",
   ),

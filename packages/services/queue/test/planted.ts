@@ -6,7 +6,7 @@ export const planted = [
     file: "src/node/delivery/worker.ts",
     find: "if (message.isLost || !this.#inbox.isAlive)",
     replace: "if (!this.#inbox.isAlive)",
-    test: "test/nodes.simulation.test.ts",
+    test: "test/main.simulation.test.ts",
   },
   {
     name: "leases-never-end",

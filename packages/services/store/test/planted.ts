@@ -22,7 +22,7 @@ export const planted = [
     file: "src/core/keyspace/keyspace.ts",
     find: "      this.#change(change);",
     replace: "      this.#change({ ...change, revision: this.revision });",
-    test: "test/quick.test.ts",
+    test: "test/main.test.ts",
   },
   {
     name: "watch-skips-what-is-forgotten",
@@ -30,7 +30,7 @@ export const planted = [
     file: "src/node/watches/group-position.ts",
     find: "if (this.#revision < keyspace.compacted) throw new CompactedError(this.#revision + 1, keyspace.compacted);",
     replace: "this.#revision = Math.max(this.#revision, keyspace.compacted);",
-    test: "test/nodes.simulation.test.ts",
+    test: "test/main.simulation.test.ts",
   },
   {
     name: "unsynced-ready-state",
