@@ -30,7 +30,7 @@ jobs:
       - uses: ./.github/actions/prepare-checks
       - run: .ci/run --part ${{ matrix.part }} --listed-skips
         env:
-          # A pull request runs `nx affected`. Without a base, all projects run.
+          # For a pull request, the gate runs `nx affected`. Without a base, all projects run.
           NX_BASE: ${{ github.event.pull_request.base.sha }}
 
   # The part `tarballs` tries Node 26.0.0 and the newest, and Bun and Deno. This job adds the latest release of 26, and the

@@ -90,7 +90,9 @@ async function runParts(names: readonly string[]): Promise<void> {
     return console.log("\nA check or the build has failed, so no tests have run.");
   reports.push(await attempt("programs", [".ci/install"], { onLine: console.log, silenceMs: 20 * 60_000 }));
   // Without the cache, nx would build again for each call.
-  for (const args of names.flatMap((name) => parts[name]!)) await nx(`${args} --excludeTaskDependencies`);
+  for (const name of names)
+    for (const args of parts[name]!)
+      await nx(`${args} --excludeTaskDependencies`, name === "gate" ? scope : "run-many");
 }
 
 /** nx would ignore a misspelled name. */
