@@ -23,3 +23,20 @@ test("only the member that added personal data answers for it, also once it is e
     [undefined, undefined, false],
   );
 });
+
+test("personal data that 1.x has erased leaves no record, so its own member refuses it too", async (t) => {
+  const start = async (host: Host): Promise<{ host: Host; ledger: Ledger }> => ({
+    host,
+    ledger: await createSharedLedger(host, { log: createRaft, voters: ["a"], key }),
+  });
+  const world = new World({ seed: 1, nodes: ["a"], start });
+  const hash = await world.call("a", ({ ledger }) => ledger.personal.add("ann"));
+  const digits = hash.slice(hash.indexOf(":") + 1);
+  const path = `ledger/ledger/personal/${digits.slice(0, 2)}/${digits.slice(2)}`;
+  await world.call("a", ({ host }) => host.disk.remove(path));
+  for (const method of ["read", "disclose", "erase"] as const)
+    await t.throwsAsync(
+      world.call<unknown>("a", ({ ledger }) => ledger.personal[method](hash)),
+      { instanceOf: PersonalDataNotHereError, message: /erased before/ },
+    );
+});
