@@ -8,6 +8,9 @@ import { readFile } from "./public-files.ts";
 /** Personal data is stored next to the log, never in it. */
 export const personalFolder = "personal";
 
+/** Marks a folder that has a record of each erasure. The file is empty and named like an item, so checks take it for an erased one. */
+const recordsErasures = "0".repeat(62);
+
 /**
  * Personal data that must be erasable, stored outside of the append-only log. Entries contain only a salted hash, which
  * reveals nothing once the data and the salt are erased. In a shared ledger, only the member that added the data has it.
@@ -43,11 +46,29 @@ export class PersonalFiles implements PersonalData {
       );
   }
 
+  async #exists(folder: string): Promise<boolean> {
+    return (await this.#disk.list(personalFolder)).includes(folder.slice(-2));
+  }
+
+  async #create(folder: string): Promise<void> {
+    const isMarked = this.#isShared && !(await this.#exists(folder));
+    await this.#disk.createFolder(folder);
+    if (isMarked) await (await this.#disk.open(`${folder}/${recordsErasures}`, { create: true })).close();
+  }
+
+  /** 1.x removed an erased item's file, and left only its folder. */
+  async #mayHaveErased(folder: string): Promise<boolean> {
+    return (
+      (await this.#exists(folder)) &&
+      (await readFile(this.#disk, `${folder}/${recordsErasures}`)) === undefined
+    );
+  }
+
   async add(data: Entry): Promise<string> {
     const salted = Buffer.concat([randomBytes(saltBytes), entryBytes(data)]);
     const hash = saltedHash(salted);
     const { folder, path } = placeOf(hash);
-    if (!this.#folders.has(folder)) await this.#disk.createFolder(folder);
+    if (!this.#folders.has(folder)) await this.#create(folder);
     this.#folders.add(folder);
     {
       await using file = await this.#disk.open(path, { create: true });
@@ -68,9 +89,10 @@ export class PersonalFiles implements PersonalData {
   }
 
   async #salted(hash: string): Promise<Uint8Array | undefined> {
-    const { path } = placeOf(hash);
+    const { folder, path } = placeOf(hash);
     const salted = await readFile(this.#disk, path);
-    if (salted === undefined) this.#refuseIfShared(hash);
+    if (salted === undefined && this.#isShared && !(await this.#mayHaveErased(folder)))
+      this.#refuseIfShared(hash);
     // If the file has zeros, a crash interrupted `erase` after it had overwritten the file.
     if (salted === undefined || salted.every((byte) => byte === 0)) return undefined;
     if (saltedHash(salted) !== hash)

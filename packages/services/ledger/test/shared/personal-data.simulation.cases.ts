@@ -24,19 +24,21 @@ test("only the member that added personal data answers for it, also once it is e
   );
 });
 
-test("personal data that 1.x has erased leaves no record, so its own member refuses it too", async (t) => {
+test("personal data that 1.x has erased still reads as erased, but no member confirms an erasure without a record", async (t) => {
   const start = async (host: Host): Promise<{ host: Host; ledger: Ledger }> => ({
     host,
     ledger: await createSharedLedger(host, { log: createRaft, voters: ["a"], key }),
   });
   const world = new World({ seed: 1, nodes: ["a"], start });
   const hash = await world.call("a", ({ ledger }) => ledger.personal.add("ann"));
-  const digits = hash.slice(hash.indexOf(":") + 1);
-  const path = `ledger/ledger/personal/${digits.slice(0, 2)}/${digits.slice(2)}`;
-  await world.call("a", ({ host }) => host.disk.remove(path));
-  for (const method of ["read", "disclose", "erase"] as const)
-    await t.throwsAsync(
-      world.call<unknown>("a", ({ ledger }) => ledger.personal[method](hash)),
-      { instanceOf: PersonalDataNotHereError, message: /erased before/ },
-    );
+  const call = (method: "read" | "disclose" | "erase", of = hash): Promise<unknown> =>
+    world.call<unknown>("a", ({ ledger }) => ledger.personal[method](of));
+  const neighbor = hash.replace(/.{8}$/, "12345678");
+  await t.throwsAsync(call("read", neighbor), { instanceOf: PersonalDataNotHereError });
+  const folder = `ledger/ledger/personal/${hash.split(":")[1].slice(0, 2)}`;
+  await world.call("a", async ({ host: { disk } }) => {
+    for (const name of await disk.list(folder)) await disk.remove(`${folder}/${name}`);
+  });
+  t.deepEqual([await call("read"), await call("disclose")], [undefined, undefined]);
+  await t.throwsAsync(call("erase"), { instanceOf: PersonalDataNotHereError, message: /erased before/ });
 });
