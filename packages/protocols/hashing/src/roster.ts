@@ -8,6 +8,18 @@ export const NODES_MAX = 65_536;
 /** Makes a node's second hash differ from its first. */
 const SALT = 0x9747b28c;
 
+export interface Zoned {
+  /** A number below the roster's size for each node's zone. A node without a zone is its own zone. */
+  readonly zoneOf: readonly number[];
+  /** The round, from 0, in which the first, second and each further replica is chosen. */
+  readonly rounds: readonly number[];
+}
+
+export interface Weighed {
+  readonly total: number;
+  readonly highest: number;
+}
+
 /** The nodes of one placement. Removing a node changes the last node's index, so ties are broken by id, not by index. */
 export class Roster {
   /** The id of each node, by the node's index. */
@@ -23,6 +35,8 @@ export class Roster {
   /** The number of nodes of each weight. */
   readonly #weightCounts: Map<number, number> = new Map();
   #sorted: number[] | undefined;
+  #zoned: Zoned | undefined;
+  #weighed: Weighed | undefined;
 
   constructor(hash: KeyHash) {
     this.#hash = hash;
@@ -106,6 +120,24 @@ export class Roster {
     return this.#sorted;
   }
 
+  zoned(): Zoned {
+    this.#zoned ??= countZones(this.zones);
+    return this.#zoned;
+  }
+
+  weighed(): Weighed {
+    this.#weighed ??= weigh(this.#weightCounts);
+    return this.#weighed;
+  }
+
+  /** The indices of the nodes that another roster lacks, or has with another weight or zone. */
+  missingFrom(other: Roster): number[] {
+    return [...this.ids.keys()].filter((index) => {
+      const there = other.#indices.get(this.ids[index]!) ?? -1;
+      return other.weights[there] !== this.weights[index] || other.zones[there] !== this.zones[index];
+    });
+  }
+
   #grow(): void {
     const { first, second } = this;
     this.first = new Int32Array(2 * first.length);
@@ -115,9 +147,31 @@ export class Roster {
   }
 
   #changed(): void {
+    this.#zoned = undefined;
+    this.#weighed = undefined;
     this.revision += 1;
     this.#sorted = undefined;
   }
+}
+
+function countZones(zones: readonly (string | undefined)[]): Zoned {
+  const firsts = new Map<string, number>();
+  const zoneOf = zones.map((zone, index) => {
+    if (zone === undefined) return index;
+    if (!firsts.has(zone)) firsts.set(zone, index);
+    return firsts.get(zone)!;
+  });
+  const sizes = new Int32Array(zones.length);
+  return { zoneOf, rounds: zoneOf.map((zone) => sizes[zone]!++).sort((a, b) => a - b) };
+}
+
+function weigh(counts: ReadonlyMap<number, number>): Weighed {
+  let [total, highest] = [0, 0];
+  for (const [weight, count] of counts) {
+    total += weight * count;
+    highest = Math.max(highest, weight);
+  }
+  return { total, highest };
 }
 
 /** Refuses a single string, whose letters would otherwise become nodes. @throws InvalidNodeError */

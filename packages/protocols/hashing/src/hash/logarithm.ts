@@ -15,8 +15,8 @@ export function negativeLog(u: number): number {
   }
   const s = (mantissa - 1) / (mantissa + 1);
   const q = s * s;
-  let series = 0;
-  for (let k = 21; k >= 1; k -= 2) series = series * q + 1 / k;
+  const tail = ((((q * (1 / 21) + 1 / 19) * q + 1 / 17) * q + 1 / 15) * q + 1 / 13) * q + 1 / 11;
+  const series = ((((tail * q + 1 / 9) * q + 1 / 7) * q + 1 / 5) * q + 1 / 3) * q + 1;
   return doublings * Math.LN2 - 2 * s * series;
 }
 

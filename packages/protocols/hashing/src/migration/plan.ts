@@ -3,6 +3,7 @@ import type { Key } from "../hash/key.ts";
 import { cellStart, HASHES } from "../hash/mix.ts";
 import { checkedCells, checkedInteger, checkedPlacement } from "../options.ts";
 import type { CellPlacement, Placement } from "../placement.ts";
+import { changedArcs } from "../strategies/ring.ts";
 
 /** The hashes h with start <= h < end. */
 export interface HashRange {
@@ -46,7 +47,7 @@ export interface PlanOptions {
  * exact: a hash is in a range that moves from node a to node b if and only if b must receive it from a.
  *
  * With replicas, each new owner gets the data from a node that is no longer an owner, or else from the first old
- * owner. Looks up the owners of each cell in both placements.
+ * owner. Looks up the owners of each cell in both placements, or for replicas in rings, of the cells near changed nodes.
  *
  * @throws MismatchedHashError if hash functions or seeds differ, NoNodesError if a placement is empty,
  *   InvalidOptionError if one has no cells
@@ -59,10 +60,20 @@ export function planMigration(
   const replicas = checkedInteger("replicas", options.replicas ?? 1, 1, 65_536);
   assertSameHashing(checkedCells(before), checkedCells(after));
   const moves = new MoveCollector();
-  for (const range of commonRanges(before.cells, after.cells)) {
-    const old = replicas === 1 ? [before.ownerAt(range.start)] : before.ownersAt(range.start, replicas);
-    const now = replicas === 1 ? [after.ownerAt(range.start)] : after.ownersAt(range.start, replicas);
-    moves.add(range, old, now);
+  const changed = replicas === 1 ? undefined : changedArcs(before, after, replicas);
+  // Each range lies within one cell of each placement.
+  for (let start = 0, end = 0, i = 0, j = 0; start < HASHES; start = end) {
+    const isSame = changed?.[i] === 0;
+    const endBefore = cellStart(i + 1, before.cells);
+    const endAfter = cellStart(j + 1, after.cells);
+    end = Math.min(endBefore, endAfter);
+    if (endBefore === end) i++;
+    if (endAfter === end) j++;
+    if (isSame) continue;
+    if (replicas > 1)
+      moves.add(start, end, before.ownersAt(start, replicas), after.ownersAt(start, replicas));
+    else if (before.ownerAt(start) !== after.ownerAt(start))
+      moves.add(start, end, [before.ownerAt(start)], [after.ownerAt(start)]);
   }
   return moves.plan(before.hashing);
 }
@@ -120,26 +131,28 @@ function assertSameHashing(before: Placement, after: Placement): void {
   );
 }
 
-/** The ranges that lie within one cell of each placement. */
-function* commonRanges(a: number, b: number): Generator<HashRange> {
-  let start = 0;
-  for (let i = 1, j = 1; start < HASHES;) {
-    const [endA, endB] = [cellStart(i, a), cellStart(j, b)];
-    const end = Math.min(endA, endB);
-    if (endA === end) i++;
-    if (endB === end) j++;
-    yield { start, end };
-    start = end;
-  }
-}
-
 /** Collects the ranges that move, by the nodes they move between. */
 class MoveCollector {
   readonly #moves: Map<string, { from: string; to: string; hashes: number; ranges: HashRange[] }> = new Map();
   readonly #gains: Map<string, number> = new Map();
 
-  add(range: HashRange, before: readonly string[], after: readonly string[]): void {
-    if (before.length === 1 && after.length === 1 && before[0] === after[0]) return;
+  /** The latest range with its owners. It grows while the owners stay the same. */
+  #start = 0;
+  #end = 0;
+  #before: readonly string[] = [];
+  #after: readonly string[] = [];
+
+  add(start: number, end: number, before: readonly string[], after: readonly string[]): void {
+    if (start !== this.#end || !areEqual(before, this.#before) || !areEqual(after, this.#after)) {
+      this.#collect({ start: this.#start, end: this.#end }, this.#before, this.#after);
+      this.#start = start;
+      this.#before = before;
+      this.#after = after;
+    }
+    this.#end = end;
+  }
+
+  #collect(range: HashRange, before: readonly string[], after: readonly string[]): void {
     const gained = after.filter((id) => !before.includes(id));
     const lost = before.filter((id) => !after.includes(id));
     const size = range.end - range.start;
@@ -151,6 +164,7 @@ class MoveCollector {
   }
 
   plan(hashing: string): MigrationPlan {
+    this.add(HASHES, HASHES, [], []);
     const all = [...this.#moves.values()].sort(byPair);
     const moves = all.map(({ from, to, hashes, ranges }) => ({ from, to, share: hashes / HASHES, ranges }));
     const hashes = all.reduce((sum, move) => sum + move.hashes, 0);
@@ -159,7 +173,7 @@ class MoveCollector {
 
   #append(from: string, to: string, range: HashRange): void {
     const move = this.#moves.get(pair(from, to)) ?? { from, to, hashes: 0, ranges: [] };
-    this.#moves.set(pair(from, to), move);
+    if (move.hashes === 0) this.#moves.set(pair(from, to), move);
     move.hashes += range.end - range.start;
     const last = move.ranges.at(-1);
     if (last?.end === range.start)
@@ -168,8 +182,12 @@ class MoveCollector {
   }
 }
 
+function areEqual(a: readonly string[], b: readonly string[]): boolean {
+  return a.length === b.length && a.every((id, at) => id === b[at]);
+}
+
 function pair(from: string, to: string): string {
-  return JSON.stringify([from, to]);
+  return `${from.length}:${from}${to}`;
 }
 
 function byPair(a: { from: string; to: string }, b: { from: string; to: string }): number {

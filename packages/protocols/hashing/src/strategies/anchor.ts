@@ -5,7 +5,7 @@ import { digest } from "../hash/murmur3.ts";
 import { checkedUnweighted, type Node, type PlacedNode } from "../node.ts";
 import { checkedInteger } from "../options.ts";
 import { checkedNodes, NODES_MAX } from "../roster.ts";
-import { drawDistinct } from "./preference.ts";
+import { drawDistinct, spreadOverZones } from "./preference.ts";
 import { Strategy, throwNoNodes } from "./strategy.ts";
 
 /** Processes that share a placement must use the same options. */
@@ -131,10 +131,11 @@ export class AnchorHash extends Strategy {
     return this.#nodeOf[bucket]!;
   }
 
-  protected preference(hash: number): Iterable<number> {
-    return drawDistinct(this.roster, (attempt) =>
+  protected choose(hash: number, count: number): number[] {
+    const preference = drawDistinct(this.roster, (attempt) =>
       this.indexAt(attempt === 0 ? hash : mix(hash ^ mix(~attempt)) >>> 0),
     );
+    return spreadOverZones(preference, count, this.roster);
   }
 
   protected override describe(): string {

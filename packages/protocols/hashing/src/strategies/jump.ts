@@ -3,7 +3,7 @@ import { HASHES, mix } from "../hash/mix.ts";
 import { checkedUnweighted, type Node, type PlacedNode } from "../node.ts";
 import { checkedInteger } from "../options.ts";
 import { checkedNodes } from "../roster.ts";
-import { drawDistinct } from "./preference.ts";
+import { drawDistinct, spreadOverZones } from "./preference.ts";
 import { Strategy, throwNoNodes } from "./strategy.ts";
 
 // The paper's multiplier 2862933555777941757 as 32-bit halves, and the low half as 16-bit halves.
@@ -78,9 +78,10 @@ export class JumpHash extends Strategy {
     return jump(hash, mix(hash + 0x9e3779b9), this.size);
   }
 
-  protected preference(hash: number): Iterable<number> {
-    return drawDistinct(this.roster, (attempt) =>
+  protected choose(hash: number, count: number): number[] {
+    const preference = drawDistinct(this.roster, (attempt) =>
       this.indexAt(attempt === 0 ? hash : mix(hash ^ mix(attempt))),
     );
+    return spreadOverZones(preference, count, this.roster);
   }
 }

@@ -3,7 +3,7 @@ import type { HashOptions, Key } from "../hash/key.ts";
 import { md5 } from "../hash/md5.ts";
 import type { Node, PlacedNode, Weights } from "../node.ts";
 import { checkedNodes, NODES_MAX } from "../roster.ts";
-import { drawDistinct } from "./preference.ts";
+import { drawDistinct, spreadOverZones } from "./preference.ts";
 import { Strategy, throwNoNodes } from "./strategy.ts";
 
 /** Processes that share a placement must use the same options. */
@@ -95,9 +95,10 @@ export class Ketama extends Strategy {
   }
 
   /** The nodes in clockwise order. Nodes that are too light to have a point come last. */
-  protected preference(hash: number): Iterable<number> {
+  protected choose(hash: number, count: number): number[] {
     const first = this.#firstPointFrom(hash);
-    return drawDistinct(this.roster, (step) => this.#ownerOf(first + step), this.#points.length);
+    const preference = drawDistinct(this.roster, (step) => this.#ownerOf(first + step), this.#points.length);
+    return spreadOverZones(preference, count, this.roster);
   }
 
   protected override describe(): string {

@@ -5,7 +5,7 @@ import type { Node } from "../node.ts";
 import { checkedInteger } from "../options.ts";
 import type { CellPlacement } from "../placement.ts";
 import { checkedNodes, type Roster } from "../roster.ts";
-import { drawDistinct } from "./preference.ts";
+import { drawDistinct, spreadOverZones } from "./preference.ts";
 import { Strategy, throwNoNodes } from "./strategy.ts";
 
 /** The paper's two table sizes. Use a table with at least 100 entries for each node. */
@@ -65,11 +65,12 @@ export class Maglev extends Strategy implements CellPlacement {
     return (this.#table ?? this.#populate())[scale(hash, this.cells)]!;
   }
 
-  protected preference(hash: number): Iterable<number> {
+  protected choose(hash: number, count: number): number[] {
     const table = this.#table ?? this.#populate();
     const start = scale(hash, this.cells);
     // A node with a low weight may have no entry.
-    return drawDistinct(this.roster, (step) => table[(start + step) % this.cells]!, this.cells);
+    const preference = drawDistinct(this.roster, (step) => table[(start + step) % this.cells]!, this.cells);
+    return spreadOverZones(preference, count, this.roster);
   }
 
   protected override describe(): string {

@@ -4,7 +4,7 @@ import { HASHES, mix } from "../hash/mix.ts";
 import type { Node, PlacedNode } from "../node.ts";
 import { checkedInteger } from "../options.ts";
 import { checkedNodes, type Roster } from "../roster.ts";
-import { drawDistinct } from "./preference.ts";
+import { drawDistinct, spreadOverZones } from "./preference.ts";
 import { Strategy, throwNoNodes } from "./strategy.ts";
 
 const POINTS_PER_NODE_MAX = 65_536;
@@ -62,11 +62,16 @@ export class MultiProbe extends Strategy {
     return circle.owners[this.#nearestPoint(circle, hash)]!;
   }
 
-  protected preference(hash: number): Iterable<number> {
+  protected choose(hash: number, count: number): number[] {
     const circle = this.#currentCircle();
     const { owners } = circle;
     const start = this.#nearestPoint(circle, hash);
-    return drawDistinct(this.roster, (step) => owners[(start + step) % owners.length]!, owners.length);
+    const preference = drawDistinct(
+      this.roster,
+      (step) => owners[(start + step) % owners.length]!,
+      owners.length,
+    );
+    return spreadOverZones(preference, count, this.roster);
   }
 
   protected override describe(): string {

@@ -1,70 +1,96 @@
 import type { Roster } from "../roster.ts";
 
-/** Chooses `count` nodes in rounds. In each round, a zone may provide one more node. Skipped nodes come first in the next. */
-export function spreadOverZones(preference: Iterable<number>, count: number, roster: Roster): string[] {
-  const wanted = Math.min(count, roster.size);
-  const chosen: string[] = [];
-  if (roster.zones.every((zone) => zone === undefined)) {
-    for (const index of preference) if (chosen.push(roster.ids[index]!) === wanted) break;
-    return chosen;
-  }
-  const held = new Map<string | number, number>();
-  const zoneOf = (index: number): string | number => roster.zones[index] ?? index;
-  const rounds = zonesByRound(roster, zoneOf);
-  let round = 1;
-  let open = rounds[0]!;
-  let skipped: number[] = [];
-  const consider = (index: number): void => {
-    const zone = zoneOf(index);
-    const holds = held.get(zone) ?? 0;
-    if (chosen.length === wanted) return;
-    if (holds >= round) {
-      skipped.push(index);
-      return;
-    }
-    held.set(zone, holds + 1);
-    chosen.push(roster.ids[index]!);
-    open -= 1;
-    if (open > 0 || round === rounds.length) return;
-    round += 1;
-    open = rounds[round - 1]!;
-    const again = skipped;
-    skipped = [];
-    for (const earlier of again) consider(earlier);
-  };
+/**
+ * Chooses `count` nodes, at most all, in rounds. In each round, a zone may provide one more node. Skipped nodes come first
+ * in the next. Returns fewer nodes if the list ends too early.
+ */
+export function spreadOverZones(preference: Iterable<number>, count: number, roster: Roster): number[] {
+  const { zoneOf, rounds } = roster.zoned();
+  const chosen: number[] = [];
+  const met = new Map<number, number>();
+  /** The nodes met so far, by the round in which they have their turn. */
+  const turns: number[][] = [];
+  let taken = 0;
   for (const index of preference) {
-    consider(index);
-    if (chosen.length === wanted) break;
+    const turn = met.get(zoneOf[index]!) ?? 0;
+    met.set(zoneOf[index]!, turn + 1);
+    (turns[turn] ??= []).push(index);
+    for (
+      let round = rounds[chosen.length]!;
+      taken < (turns[round]?.length ?? 0);
+      round = rounds[chosen.length]!
+    ) {
+      if (chosen.push(turns[round]![taken++]!) === count) return chosen;
+      if (rounds[chosen.length] !== round) taken = 0;
+    }
   }
   return chosen;
 }
 
-/** For each round r, how many zones have at least r nodes. The round ends once that many nodes have been chosen. */
-function zonesByRound(roster: Roster, zoneOf: (index: number) => string | number): number[] {
-  const sizes = new Map<string | number, number>();
-  const rounds: number[] = [];
-  for (let index = 0; index < roster.size; index++) {
-    const size = (sizes.get(zoneOf(index)) ?? 0) + 1;
-    sizes.set(zoneOf(index), size);
-    rounds[size - 1] = (rounds[size - 1] ?? 0) + 1;
-  }
-  return rounds;
-}
+/** Up to this many owners, one scan for each is faster than sorting. */
+const SCANS_MAX = 64;
 
-/** Orders nodes by cost, lowest first, ties by id. One scan per node is faster than sorting when few nodes are needed. */
-export function* cheapestFirst(costs: Float64Array, roster: Roster): Generator<number> {
-  for (let taken = 0; taken < costs.length; taken++) {
-    let best = 0;
-    let lowest = Infinity;
-    for (let index = 0; index < costs.length; index++) {
-      const cost = costs[index]!;
-      if (cost > lowest || cost === Infinity) continue;
-      if (cost === lowest && !roster.precedes(index, best)) continue;
-      best = index;
-      lowest = cost;
+/** Nodes with their costs for one key. Its arrays serve all lookups of a placement. */
+export class Candidates {
+  readonly #roster: Roster;
+  #nodes: Int32Array = new Int32Array(0);
+  #costs: Float64Array = new Float64Array(0);
+  /** The number of chosen nodes in each zone. All 0 between lookups. */
+  #held: Int32Array = new Int32Array(0);
+  #length = 0;
+
+  constructor(roster: Roster) {
+    this.#roster = roster;
+  }
+
+  clear(): void {
+    const { length } = this.#roster.first;
+    this.#length = 0;
+    if (this.#nodes.length === length) return;
+    this.#nodes = new Int32Array(length);
+    this.#costs = new Float64Array(length);
+    this.#held = new Int32Array(length);
+  }
+
+  add(index: number, cost: number): void {
+    this.#nodes[this.#length] = index;
+    this.#costs[this.#length++] = cost;
+  }
+
+  /** What `spreadOverZones` chooses from the candidates in the order of their costs, with ties by id. Uses them up. */
+  cheapest(count: number): number[] {
+    if (count > SCANS_MAX) return spreadOverZones(this.#sorted(), count, this.#roster);
+    const { zoneOf, rounds } = this.#roster.zoned();
+    const nodes = this.#nodes;
+    const costs = this.#costs;
+    const held = this.#held;
+    const chosen: number[] = [];
+    for (let length = this.#length; chosen.length < count; length--) {
+      const round = rounds[chosen.length]!;
+      let best = -1;
+      let lowest = Infinity;
+      for (let at = 0; at < length; at++) {
+        const cost = costs[at]!;
+        if (cost > lowest || held[zoneOf[nodes[at]!]!]! > round) continue;
+        if (cost === lowest && best >= 0 && !this.#roster.precedes(nodes[at]!, nodes[best]!)) continue;
+        best = at;
+        lowest = cost;
+      }
+      if (best < 0) break;
+      chosen.push(nodes[best]!);
+      held[zoneOf[nodes[best]!]!]! += 1;
+      nodes[best] = nodes[length - 1]!;
+      costs[best] = costs[length - 1]!;
     }
-    costs[best] = Infinity;
-    yield best;
+    for (const index of chosen) held[zoneOf[index]!] = 0;
+    return chosen;
+  }
+
+  #sorted(): number[] {
+    const [nodes, costs] = [this.#nodes, this.#costs];
+    return Array.from({ length: this.#length }, (_, at) => at)
+      .sort((a, b) => costs[a]! - costs[b]! || (this.#roster.precedes(nodes[a]!, nodes[b]!) ? -1 : 1))
+      .map((at) => nodes[at]!);
   }
 }
 

@@ -3,7 +3,7 @@ import { negativeLog, toUnitInterval } from "../hash/logarithm.ts";
 import { HASHES, mix } from "../hash/mix.ts";
 import type { Node } from "../node.ts";
 import { checkedNodes, type Roster } from "../roster.ts";
-import { cheapestFirst } from "./preference.ts";
+import { Candidates } from "./preference.ts";
 import { Strategy, throwNoNodes } from "./strategy.ts";
 
 /** A node's 32-bit score for a hash: uniform, and independent of the other nodes' scores. Signed. */
@@ -23,6 +23,7 @@ function scoreOf(roster: Roster, index: number, hash: number): number {
  */
 export class Rendezvous extends Strategy {
   readonly strategy = "rendezvous";
+  readonly #candidates: Candidates = new Candidates(this.roster);
 
   constructor(nodes: Iterable<string | Node> = [], options: HashOptions = {}) {
     super(options);
@@ -37,12 +38,15 @@ export class Rendezvous extends Strategy {
     return this.roster.equalWeights ? this.#highestScore(hash) : this.#lowestCost(hash);
   }
 
-  protected preference(hash: number): Iterable<number> {
+  protected choose(hash: number, count: number): number[] {
     const { roster } = this;
-    const costs = new Float64Array(roster.size);
-    for (let index = 0; index < costs.length; index++)
-      costs[index] = negativeLog(toUnitInterval(scoreOf(roster, index, hash))) / roster.weights[index]!;
-    return cheapestFirst(costs, roster);
+    this.#candidates.clear();
+    for (let index = 0; index < roster.size; index++)
+      this.#candidates.add(
+        index,
+        negativeLog(toUnitInterval(scoreOf(roster, index, hash))) / roster.weights[index]!,
+      );
+    return this.#candidates.cheapest(count);
   }
 
   #highestScore(hash: number): number {

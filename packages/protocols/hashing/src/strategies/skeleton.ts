@@ -2,6 +2,7 @@ import type { HashOptions, Key } from "../hash/key.ts";
 import { mix } from "../hash/mix.ts";
 import type { Node } from "../node.ts";
 import { checkedNodes } from "../roster.ts";
+import { spreadOverZones } from "./preference.ts";
 import { createBranch, findLeaf, insertLeaf, type Leaf, removeLeaf, setWeight } from "./skeleton-tree.ts";
 import { Strategy, throwNoNodes } from "./strategy.ts";
 
@@ -55,7 +56,11 @@ export class SkeletonRendezvous extends Strategy {
   }
 
   /** Each node would own the key if all nodes before it were removed. */
-  protected *preference(hash: number): Iterable<number> {
+  protected choose(hash: number, count: number): number[] {
+    return spreadOverZones(this.#preference(hash), count, this.roster);
+  }
+
+  *#preference(hash: number): Iterable<number> {
     const excluded: Leaf[] = [];
     try {
       while (excluded.length < this.size) {

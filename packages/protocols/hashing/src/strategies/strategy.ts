@@ -6,7 +6,6 @@ import type { Node, PlacedNode } from "../node.ts";
 import { checkedHash, checkedInteger } from "../options.ts";
 import type { Placement } from "../placement.ts";
 import { Roster } from "../roster.ts";
-import { spreadOverZones } from "./preference.ts";
 
 /** Always throws `NoNodesError`. This is a function, so that it can be used after `??`. */
 export function throwNoNodes(): never {
@@ -86,8 +85,8 @@ export abstract class Strategy implements Placement {
 
   /** The index of the node that owns a hash. Without nodes it may return any number. */
   protected abstract indexAt(hash: number): number;
-  /** The indices of all nodes, the owner first. Callers stop as soon as they have enough. */
-  protected abstract preference(hash: number): Iterable<number>;
+  /** The indices of a hash's owners, spread over the zones. `count` is at least 1, and at most the number of nodes. */
+  protected abstract choose(hash: number, count: number): number[];
 
   /** The options that affect owners, as part of the fingerprint. */
   protected describe(): string {
@@ -97,6 +96,6 @@ export abstract class Strategy implements Placement {
   #ownersAt(hash: number, count: number): string[] {
     checkedInteger("count", count, 1, Number.MAX_SAFE_INTEGER);
     if (this.size === 0) throwNoNodes();
-    return spreadOverZones(this.preference(hash), count, this.roster);
+    return this.choose(hash, Math.min(count, this.size)).map((index) => this.roster.ids[index]!);
   }
 }

@@ -1,41 +1,173 @@
 import { negativeLog } from "../hash/logarithm.ts";
 import { HASHES, mix } from "../hash/mix.ts";
 import type { Roster } from "../roster.ts";
+import { Candidates } from "./preference.ts";
 
 /**
  * The points of nodes on a circle. The circle consists of as many strata as a node has points, and each node has one
- * point in every stratum [j, j + 1), at an offset computed from its id and j.
+ * point in every stratum, at an offset computed from its id and the stratum's number.
  *
  * Shares are as even as with points at random positions, because they depend on the gaps to other nodes' points. But a
- * node's nearest point is in one of two strata, so no points need to be stored, sorted or merged.
+ * node's nearest point is in one of three strata, so no points need to be stored, sorted or merged.
+ *
+ * Positions and distances are in units of 2^-32 strata. They are whole numbers, and exact.
  */
 export class VirtualNodes {
+  readonly roster: Roster;
   /** Points of each node, which is also the circle's length in strata. */
   readonly count: number;
-  readonly #roster: Roster;
+  readonly arcs: number;
+  /** The length of an arc. */
+  readonly width: number;
+  readonly #candidates: Candidates;
 
-  constructor(roster: Roster, count: number) {
-    this.#roster = roster;
+  constructor(roster: Roster, count: number, arcs: number) {
+    this.roster = roster;
     this.count = count;
+    this.arcs = arcs;
+    this.width = (count / arcs) * HASHES;
+    this.#candidates = new Candidates(roster);
+  }
+
+  midpoint(arc: number): number {
+    return (arc + 0.5) * this.width;
   }
 
   /** The position of a node's point in a stratum. On the circle, stratum -1 is the last one, and stratum `count` the first. */
   point(index: number, stratum: number): number {
-    const roster = this.#roster;
+    const { first, second } = this.roster;
     const same = stratum < 0 ? this.count - 1 : stratum === this.count ? 0 : stratum;
-    return stratum + (mix(roster.first[index]! + Math.imul(same, roster.second[index]!)) >>> 0) / HASHES;
+    return stratum * HASHES + (mix((first[index]! + Math.imul(same, second[index]!)) | 0) >>> 0);
   }
 
-  /** The distance from `at`, 0 <= at < count, to a node's nearest point, in units of 2^-32 strata. Always below 2^32. */
-  distance(index: number, at: number): number {
-    const stratum = Math.floor(at);
-    const own = this.point(index, stratum);
-    const nearest =
-      own <= at
-        ? Math.min(at - own, this.point(index, stratum + 1) - at)
-        : Math.min(own - at, at - this.point(index, stratum - 1));
-    return nearest * HASHES;
+  /** The distance from an arc's midpoint to a node's nearest point. Always below 2^32. */
+  distance(index: number, arc: number): number {
+    const at = this.midpoint(arc);
+    const stratum = (at / HASHES) | 0;
+    const own = Math.abs(this.point(index, stratum) - at);
+    return least(own, least(at - this.point(index, stratum - 1), this.point(index, stratum + 1) - at));
   }
+
+  /** The index of an arc's owner. The ring must have nodes. */
+  owner(arc: number): number {
+    if (this.roster.size > 32) return this.owners(arc, 1)[0]!;
+    let owner = 0;
+    let closest = this.distance(0, arc);
+    for (let index = 1; index < this.roster.size; index++) {
+      const distance = this.distance(index, arc);
+      if (!this.beats(index, distance, owner, closest)) continue;
+      owner = index;
+      closest = distance;
+    }
+    return owner;
+  }
+
+  /** The indices of an arc's owners, for a `count` of at most all nodes. Widens its search until it has them all. */
+  owners(arc: number, count: number): number[] {
+    for (let expected = 3 * count + 1; ; expected *= 4) {
+      // About `expected` nodes have a cost below this limit.
+      this.#gather(arc, expected < this.roster.size ? expected / this.roster.weighed().total : Infinity);
+      const chosen = this.#candidates.cheapest(count);
+      if (chosen.length === count) return chosen;
+    }
+  }
+
+  /** Makes the nodes up to some cost the candidates. */
+  #gather(arc: number, limit: number): void {
+    const { first, second, size, weights, equalWeights } = this.roster;
+    const candidates = this.#candidates;
+    const at = this.midpoint(arc);
+    const stratum = (at / HASHES) | 0;
+    const offset = at - stratum * HASHES;
+    const reach = Math.ceil(reachOf(limit, this.roster.weighed().highest));
+    // If only this stratum is within reach, a comparison of integers rules out most nodes.
+    const isInside = reach < offset && reach < HASHES - offset;
+    const from = isInside ? (offset - reach) | 0 : 0;
+    const length = isInside ? (2 * reach) >>> 0 : 0xffffffff;
+    candidates.clear();
+    for (let index = 0; index < size; index++) {
+      const beyond = (mix((first[index]! + Math.imul(stratum, second[index]!)) | 0) - from) >>> 0;
+      if (beyond > length >>> 0) continue;
+      const distance = isInside ? Math.abs(beyond - reach) : this.distance(index, arc);
+      if (distance > reachOf(limit, weights[index]!)) continue;
+      const cost = equalWeights ? distance : costOf(distance, weights[index]!);
+      if (equalWeights || cost <= limit) candidates.add(index, cost);
+    }
+  }
+
+  /** Whether node a ranks before node b, if their points are at these distances. */
+  beats(a: number, distanceA: number, b: number, distanceB: number): boolean {
+    const weightA = this.roster.weights[a]!;
+    const weightB = this.roster.weights[b]!;
+    // Costs grow faster than distances, so these comparisons decide most cases without a logarithm.
+    if (distanceA < distanceB && distanceA * weightB < distanceB * weightA) return true;
+    if (distanceA > distanceB && distanceA * weightB > distanceB * weightA) return false;
+    const costA = costOf(distanceA, weightA);
+    const costB = costOf(distanceB, weightB);
+    return costA < costB || (costA === costB && this.roster.precedes(a, b));
+  }
+
+  /** If node a beats a point of node b at some arc: for how many more arcs, going away from that point, it surely does. */
+  lead(a: number, distanceA: number, b: number, distanceB: number): number {
+    const weightA = this.roster.weights[a]!;
+    const weightB = this.roster.weights[b]!;
+    let length = HASHES;
+    // A lighter node leads while its distance for each unit of weight is less.
+    if (weightA < weightB) length = (distanceB * weightA - distanceA * weightB) / (weightB - weightA) - 1;
+    // Up to half a stratum, the ratio of two costs only shrinks as both distances grow.
+    else if (distanceA > distanceB) length = HASHES / 2 - distanceA;
+    return length > 0 ? (least(length, HASHES) / this.width) | 0 : 0;
+  }
+
+  /** Marks every arc of which a node is one of `count` owners, and a few others. Looks only near the node's points. */
+  markArcs(index: number, count: number, marks: Uint8Array): void {
+    for (let stratum = -1; stratum <= this.count; stratum++) {
+      const point = this.point(index, stratum);
+      const next = Math.ceil(point / this.width - 0.5);
+      this.#markFrom(index, point, Math.max(next, 0), 1, count, marks);
+      this.#markFrom(index, point, Math.min(next, this.arcs) - 1, -1, count, marks);
+    }
+  }
+
+  #markFrom(
+    index: number,
+    point: number,
+    from: number,
+    step: number,
+    count: number,
+    marks: Uint8Array,
+  ): void {
+    for (let arc = from; arc >= 0 && arc < this.arcs; arc += step) {
+      const distance = Math.abs(this.midpoint(arc) - point);
+      if (distance > this.distance(index, arc)) return;
+      if (marks[arc] === 1) continue;
+      const owners = this.owners(arc, count);
+      if (owners.includes(index)) {
+        // The next arcs probably have this owner too.
+        const last = arc + step * Math.ceil(distance / this.width / 4);
+        marks.fill(1, Math.max(0, Math.min(arc, last)), Math.max(arc, last) + 1);
+        continue;
+      }
+      // The node stays out for as long as the owners that beat it here keep doing so.
+      let lead = this.arcs;
+      for (const owner of owners) {
+        const closest = this.distance(owner, arc);
+        if (this.beats(owner, closest, index, distance))
+          lead = Math.min(lead, this.lead(owner, closest, index, distance));
+      }
+      arc += step * lead;
+    }
+  }
+}
+
+/** The lesser of two whole numbers. Unlike `Math.min`, it needs no branch, which a processor could not predict here. */
+function least(a: number, b: number): number {
+  return (a + b - Math.abs(a - b)) * 0.5;
+}
+
+/** A distance beyond which a node's cost is above a limit: a cost is at least twice the distance in strata, by weight. */
+function reachOf(limit: number, weight: number): number {
+  return limit * weight * (0.500001 * HASHES);
 }
 
 /**
@@ -55,17 +187,6 @@ function probabilityWithin(distance: number): number {
  * not achieve this. A node's own points are never close together, so a heavy node in a small ring would own more than its
  * share.
  */
-export function costOf(distance: number, weight: number): number {
+function costOf(distance: number, weight: number): number {
   return negativeLog(1 - probabilityWithin(distance)) / weight;
-}
-
-/** An upper bound on the cost, without a logarithm: -ln(1 - p) <= p / (1 - p). */
-export function costAtMost(distance: number, weight: number): number {
-  const p = probabilityWithin(distance);
-  return p / (1 - p) / weight;
-}
-
-/** A lower bound: -ln(1 - p) >= p. */
-export function costAtLeast(distance: number, weight: number): number {
-  return probabilityWithin(distance) / weight;
 }
