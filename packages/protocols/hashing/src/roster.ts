@@ -15,11 +15,6 @@ export interface Zoned {
   readonly rounds: readonly number[];
 }
 
-export interface Weighed {
-  readonly total: number;
-  readonly highest: number;
-}
-
 /** The nodes of one placement. Removing a node changes the last node's index, so ties are broken by id, not by index. */
 export class Roster {
   /** The id of each node, by the node's index. */
@@ -36,7 +31,8 @@ export class Roster {
   readonly #weightCounts: Map<number, number> = new Map();
   #sorted: number[] | undefined;
   #zoned: Zoned | undefined;
-  #weighed: Weighed | undefined;
+  /** 0 if it is out of date. */
+  #highestWeight = 0;
 
   constructor(hash: KeyHash) {
     this.#hash = hash;
@@ -48,6 +44,13 @@ export class Roster {
 
   get equalWeights(): boolean {
     return this.#weightCounts.size <= 1;
+  }
+
+  get highestWeight(): number {
+    if (this.#highestWeight === 0)
+      for (const weight of this.#weightCounts.keys())
+        this.#highestWeight = Math.max(this.#highestWeight, weight);
+    return this.#highestWeight;
   }
 
   has(id: string): boolean {
@@ -125,11 +128,6 @@ export class Roster {
     return this.#zoned;
   }
 
-  weighed(): Weighed {
-    this.#weighed ??= weigh(this.#weightCounts);
-    return this.#weighed;
-  }
-
   /** The indices of the nodes that another roster lacks, or has with another weight or zone. */
   missingFrom(other: Roster): number[] {
     return [...this.ids.keys()].filter((index) => {
@@ -148,7 +146,7 @@ export class Roster {
 
   #changed(): void {
     this.#zoned = undefined;
-    this.#weighed = undefined;
+    this.#highestWeight = 0;
     this.revision += 1;
     this.#sorted = undefined;
   }
@@ -163,15 +161,6 @@ function countZones(zones: readonly (string | undefined)[]): Zoned {
   });
   const sizes = new Int32Array(zones.length);
   return { zoneOf, rounds: zoneOf.map((zone) => sizes[zone]!++).sort((a, b) => a - b) };
-}
-
-function weigh(counts: ReadonlyMap<number, number>): Weighed {
-  let [total, highest] = [0, 0];
-  for (const [weight, count] of counts) {
-    total += weight * count;
-    highest = Math.max(highest, weight);
-  }
-  return { total, highest };
 }
 
 /** Refuses a single string, whose letters would otherwise become nodes. @throws InvalidNodeError */

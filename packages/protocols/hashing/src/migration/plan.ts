@@ -47,7 +47,7 @@ export interface PlanOptions {
  * exact: a hash is in a range that moves from node a to node b if and only if b must receive it from a.
  *
  * With replicas, each new owner gets the data from a node that is no longer an owner, or else from the first old
- * owner. Looks up the owners of each cell in both placements, or for replicas in rings, of the cells near changed nodes.
+ * owner. Looks up the owners of each cell in both placements, or in similar rings, of the cells near changed nodes.
  *
  * @throws MismatchedHashError if hash functions or seeds differ, NoNodesError if a placement is empty,
  *   InvalidOptionError if one has no cells
@@ -60,16 +60,19 @@ export function planMigration(
   const replicas = checkedInteger("replicas", options.replicas ?? 1, 1, 65_536);
   assertSameHashing(checkedCells(before), checkedCells(after));
   const moves = new MoveCollector();
-  const changed = replicas === 1 ? undefined : changedArcs(before, after, replicas);
+  const changed = changedArcs(before, after, replicas);
   // Each range lies within one cell of each placement.
   for (let start = 0, end = 0, i = 0, j = 0; start < HASHES; start = end) {
-    const isSame = changed?.[i] === 0;
+    if (changed?.[i] === 0) {
+      i = j = changed.indexOf(1, i);
+      if (i < 0) break;
+      start = cellStart(i, before.cells);
+    }
     const endBefore = cellStart(i + 1, before.cells);
     const endAfter = cellStart(j + 1, after.cells);
     end = Math.min(endBefore, endAfter);
     if (endBefore === end) i++;
     if (endAfter === end) j++;
-    if (isSame) continue;
     if (replicas > 1)
       moves.add(start, end, before.ownersAt(start, replicas), after.ownersAt(start, replicas));
     else if (before.ownerAt(start) !== after.ownerAt(start))

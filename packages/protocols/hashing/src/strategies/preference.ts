@@ -2,7 +2,7 @@ import type { Roster } from "../roster.ts";
 
 /**
  * Chooses `count` nodes, at most all, in rounds. In each round, a zone may provide one more node. Skipped nodes come first
- * in the next. Returns fewer nodes if the list ends too early.
+ * in the next.
  */
 export function spreadOverZones(preference: Iterable<number>, count: number, roster: Roster): number[] {
   const { zoneOf, rounds } = roster.zoned();
@@ -10,18 +10,16 @@ export function spreadOverZones(preference: Iterable<number>, count: number, ros
   const met = new Map<number, number>();
   /** The nodes met so far, by the round in which they have their turn. */
   const turns: number[][] = [];
+  let round = 0;
   let taken = 0;
   for (const index of preference) {
     const turn = met.get(zoneOf[index]!) ?? 0;
     met.set(zoneOf[index]!, turn + 1);
-    (turns[turn] ??= []).push(index);
-    for (
-      let round = rounds[chosen.length]!;
-      taken < (turns[round]?.length ?? 0);
-      round = rounds[chosen.length]!
-    ) {
+    turns[turn] ??= [];
+    turns[turn].push(index);
+    while (taken < (turns[round]?.length ?? 0)) {
       if (chosen.push(turns[round]![taken++]!) === count) return chosen;
-      if (rounds[chosen.length] !== round) taken = 0;
+      if (rounds[chosen.length] !== round) [round, taken] = [round + 1, 0];
     }
   }
   return chosen;
@@ -76,7 +74,6 @@ export class Candidates {
         best = at;
         lowest = cost;
       }
-      if (best < 0) break;
       chosen.push(nodes[best]!);
       held[zoneOf[nodes[best]!]!]! += 1;
       nodes[best] = nodes[length - 1]!;

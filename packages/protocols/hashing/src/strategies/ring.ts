@@ -60,7 +60,8 @@ export class HashRing extends Strategy implements CellPlacement {
   }
 
   owner(key: Key): string {
-    return this.roster.ids[this.indexAt(this.keys.bits(key))] ?? throwNoNodes();
+    const hash = this.keys.bits(key);
+    return this.#table?.known(hash >>> this.#shift) ?? this.roster.ids[this.indexAt(hash)] ?? throwNoNodes();
   }
 
   override add(node: string | Node): void {
@@ -109,6 +110,8 @@ export function changedArcs(
   const [left, joined] = [a.roster.missingFrom(b.roster), b.roster.missingFrom(a.roster)];
   if (before.size === 0 || after.size === 0 || 4 * (left.length + joined.length) * a.count > a.arcs)
     return undefined;
+  // Without replicas, the tables of large rings are faster than a search among their nodes.
+  if (count === 1 && before.size > 32) return undefined;
   const marks = new Uint8Array(a.arcs);
   for (const index of left) a.markArcs(index, Math.min(count, before.size), marks);
   for (const index of joined) b.markArcs(index, Math.min(count, after.size), marks);

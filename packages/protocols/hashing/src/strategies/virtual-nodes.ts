@@ -20,6 +20,11 @@ export class VirtualNodes {
   /** The length of an arc. */
   readonly width: number;
   readonly #candidates: Candidates;
+  /** During a search: the best nodes so far, their distances and number, and how far away a better point can be. */
+  readonly #best: Int32Array = new Int32Array(16);
+  readonly #distances: Float64Array = new Float64Array(16);
+  #found = 0;
+  #reach = HASHES;
 
   constructor(roster: Roster, count: number, arcs: number) {
     this.roster = roster;
@@ -50,58 +55,81 @@ export class VirtualNodes {
 
   /** The index of an arc's owner. The ring must have nodes. */
   owner(arc: number): number {
-    if (this.roster.size > 32) return this.owners(arc, 1)[0]!;
-    let owner = 0;
-    let closest = this.distance(0, arc);
-    for (let index = 1; index < this.roster.size; index++) {
-      const distance = this.distance(index, arc);
-      if (!this.beats(index, distance, owner, closest)) continue;
-      owner = index;
-      closest = distance;
-    }
-    return owner;
+    this.#search(arc, 1);
+    return this.#best[0]!;
   }
 
-  /** The indices of an arc's owners, for a `count` of at most all nodes. Widens its search until it has them all. */
+  /** The indices of an arc's owners, for a `count` of at most all nodes. */
   owners(arc: number, count: number): number[] {
-    for (let expected = 3 * count + 1; ; expected *= 4) {
-      // About `expected` nodes have a cost below this limit.
-      this.#gather(arc, expected < this.roster.size ? expected / this.roster.weighed().total : Infinity);
-      const chosen = this.#candidates.cheapest(count);
-      if (chosen.length === count) return chosen;
+    const { size, weights, equalWeights } = this.roster;
+    if (count <= this.#best.length && this.roster.zoned().rounds[count - 1] === 0) {
+      this.#search(arc, count);
+      const chosen = new Array<number>(count);
+      for (let at = 0; at < count; at++) chosen[at] = this.#best[at]!;
+      return chosen;
     }
+    this.#candidates.clear();
+    for (let index = 0; index < size; index++) {
+      const distance = this.distance(index, arc);
+      this.#candidates.add(index, equalWeights ? distance : costOf(distance, weights[index]!));
+    }
+    return this.#candidates.cheapest(count);
   }
 
-  /** Makes the nodes up to some cost the candidates. */
-  #gather(arc: number, limit: number): void {
-    const { first, second, size, weights, equalWeights } = this.roster;
-    const candidates = this.#candidates;
+  /** Finds the best nodes of `count` different zones. Looks into a neighbouring stratum only if it is within reach. */
+  #search(arc: number, count: number): void {
     const at = this.midpoint(arc);
     const stratum = (at / HASHES) | 0;
     const offset = at - stratum * HASHES;
-    const reach = Math.ceil(reachOf(limit, this.roster.weighed().highest));
-    // If only this stratum is within reach, a comparison of integers rules out most nodes.
-    const isInside = reach < offset && reach < HASHES - offset;
-    const from = isInside ? (offset - reach) | 0 : 0;
-    const length = isInside ? (2 * reach) >>> 0 : 0xffffffff;
-    candidates.clear();
+    this.#found = 0;
+    this.#reach = HASHES - 1;
+    this.#scan(stratum, offset, count);
+    if (this.#reach >= offset) this.#scan((stratum || this.count) - 1, offset + HASHES, count);
+    if (this.#reach >= HASHES - offset) this.#scan((stratum + 1) % this.count, offset - HASHES, count);
+  }
+
+  /** Ranks the points of a stratum that are within reach of an offset from its start. */
+  #scan(stratum: number, offset: number, count: number): void {
+    const { first, second, size, weights, highestWeight } = this.roster;
+    const zoneOf = count === 1 ? undefined : this.roster.zoned().zoneOf;
+    const best = this.#best;
+    const distances = this.#distances;
+    let found = this.#found;
+    let reach = this.#reach;
     for (let index = 0; index < size; index++) {
-      const beyond = (mix((first[index]! + Math.imul(stratum, second[index]!)) | 0) - from) >>> 0;
-      if (beyond > length >>> 0) continue;
-      const distance = isInside ? Math.abs(beyond - reach) : this.distance(index, arc);
-      if (distance > reachOf(limit, weights[index]!)) continue;
-      const cost = equalWeights ? distance : costOf(distance, weights[index]!);
-      if (equalWeights || cost <= limit) candidates.add(index, cost);
+      const point = mix((first[index]! + Math.imul(stratum, second[index]!)) | 0) >>> 0;
+      const distance = Math.abs(point - offset);
+      if (distance > reach) continue;
+      // The node must beat the best one of its zone, or else the last one.
+      let at = 0;
+      if (zoneOf !== undefined) while (at < found && zoneOf[best[at]!] !== zoneOf[index]) at++;
+      if (at === count) at--;
+      if (at === found) found++;
+      else if (!this.beats(index, distance, best[at]!, distances[at]!)) continue;
+      for (; at > 0 && this.beats(index, distance, best[at - 1]!, distances[at - 1]!); at--) {
+        best[at] = best[at - 1]!;
+        distances[at] = distances[at - 1]!;
+      }
+      best[at] = index;
+      distances[at] = distance;
+      if (found < count) continue;
+      reach = least(reach, reachOf(distances[count - 1]!, weights[best[count - 1]!]!, highestWeight));
     }
+    this.#found = found;
+    this.#reach = reach;
   }
 
   /** Whether node a ranks before node b, if their points are at these distances. */
   beats(a: number, distanceA: number, b: number, distanceB: number): boolean {
     const weightA = this.roster.weights[a]!;
     const weightB = this.roster.weights[b]!;
-    // Costs grow faster than distances, so these comparisons decide most cases without a logarithm.
-    if (distanceA < distanceB && distanceA * weightB < distanceB * weightA) return true;
-    if (distanceA > distanceB && distanceA * weightB > distanceB * weightA) return false;
+    if (weightA === weightB)
+      return distanceA === distanceB ? this.roster.precedes(a, b) : distanceA < distanceB;
+    // A cost lies between 2d (1 + d) and 2d / (1 - d), divided by the weight. This nearly always saves the logarithms.
+    const dA = distanceA / HASHES;
+    const dB = distanceB / HASHES;
+    if (dA * weightB < dB * weightA * (1 + dB) * (1 - dA) * 0.999999) return true;
+    if (dB * weightA < dA * weightB * (1 + dA) * (1 - dB) * 0.999999) return false;
     const costA = costOf(distanceA, weightA);
     const costB = costOf(distanceB, weightB);
     return costA < costB || (costA === costB && this.roster.precedes(a, b));
@@ -165,9 +193,9 @@ function least(a: number, b: number): number {
   return (a + b - Math.abs(a - b)) * 0.5;
 }
 
-/** A distance beyond which a node's cost is above a limit: a cost is at least twice the distance in strata, by weight. */
-function reachOf(limit: number, weight: number): number {
-  return limit * weight * (0.500001 * HASHES);
+/** Costs grow faster than distances, so no node can beat a point of this distance and weight from beyond the result. */
+export function reachOf(distance: number, weight: number, highestWeight: number): number {
+  return Math.ceil(distance * (highestWeight / weight)) + 1;
 }
 
 /**
