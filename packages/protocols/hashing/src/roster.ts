@@ -31,8 +31,9 @@ export class Roster {
   readonly #weightCounts: Map<number, number> = new Map();
   #sorted: number[] | undefined;
   #zoned: Zoned | undefined;
-  /** 0 if it is out of date. */
+  /** 0 if it and the total are out of date. */
   #highestWeight = 0;
+  #totalWeight = 0;
 
   constructor(hash: KeyHash) {
     this.#hash = hash;
@@ -47,10 +48,13 @@ export class Roster {
   }
 
   get highestWeight(): number {
-    if (this.#highestWeight === 0)
-      for (const weight of this.#weightCounts.keys())
-        this.#highestWeight = Math.max(this.#highestWeight, weight);
+    if (this.#highestWeight === 0) this.#weigh();
     return this.#highestWeight;
+  }
+
+  get totalWeight(): number {
+    if (this.#highestWeight === 0) this.#weigh();
+    return this.#totalWeight;
   }
 
   has(id: string): boolean {
@@ -134,6 +138,14 @@ export class Roster {
       const there = other.#indices.get(this.ids[index]!) ?? -1;
       return other.weights[there] !== this.weights[index] || other.zones[there] !== this.zones[index];
     });
+  }
+
+  #weigh(): void {
+    this.#totalWeight = 0;
+    for (const [weight, count] of this.#weightCounts) {
+      this.#totalWeight += weight * count;
+      this.#highestWeight = Math.max(this.#highestWeight, weight);
+    }
   }
 
   #grow(): void {

@@ -26,7 +26,7 @@ export class OwnerTable {
   /** The node's index for each ticket, and the reverse. Ticket 0 is always void. */
   #indices: number[];
   #tickets: number[];
-  /** While a block is filled: the distance to the best point so far, for each of its arcs. */
+  /** For each arc of a filled block: the distance to its owner's closest point. */
   readonly #distances: Uint32Array;
 
   constructor(points: VirtualNodes) {
@@ -37,7 +37,7 @@ export class OwnerTable {
     this.#seen = new Int32Array(arcs >> this.#shift);
     this.#searches = new Uint8Array(this.#seen.length);
     this.#ids = [undefined, ...roster.ids];
-    this.#distances = new Uint32Array(1 << this.#shift);
+    this.#distances = new Uint32Array(arcs);
     this.#indices = [GONE, ...roster.ids.keys()];
     this.#tickets = roster.ids.map((_, index) => index + 1);
   }
@@ -78,8 +78,14 @@ export class OwnerTable {
 
   #search(arc: number, block: number): void {
     const searchesMax = Math.min(24, 8192 / this.#tickets.length);
-    if (this.#searches[block] !== FILLED && ++this.#searches[block]! > searchesMax) this.#fill(block, 1);
-    else this.#table[arc] = this.#tickets[this.#points.owner(arc)]!;
+    const isFilled = this.#searches[block] === FILLED;
+    if (!isFilled && ++this.#searches[block]! > searchesMax) {
+      this.#fill(block, 1);
+      return;
+    }
+    const index = this.#points.owner(arc);
+    this.#table[arc] = this.#tickets[index]!;
+    if (isFilled) this.#distances[arc] = this.#points.distance(index, arc);
   }
 
   /** Lets the nodes that a filled block has not seen claim their arcs. If they are many, it is faster to start afresh. */
@@ -95,7 +101,7 @@ export class OwnerTable {
   #fill(block: number, oldest: number): void {
     const points = this.#points;
     const from = block << this.#shift;
-    const to = from + this.#distances.length;
+    const to = (block + 1) << this.#shift;
     if (oldest === 1) this.#table.fill(0, from, to);
     const first = (points.midpoint(from) / HASHES) | 0;
     const last = (points.midpoint(to - 1) / HASHES) | 0;
@@ -111,12 +117,12 @@ export class OwnerTable {
   #reach(from: number): number {
     const { width, roster } = this.#points;
     const { weights, highestWeight } = roster;
-    const { length } = this.#distances;
+    const length = 1 << this.#shift;
     let reach = 0;
     for (let at = 0; at < length; at++) {
       const weight = weights[this.#indices[this.#table[from + at]!]!]!;
       const beyond =
-        reachOf(this.#distances[at]!, weight, highestWeight) - Math.min(at, length - 1 - at) * width;
+        reachOf(this.#distances[from + at]!, weight, highestWeight) - Math.min(at, length - 1 - at) * width;
       if (beyond > reach) reach = beyond;
     }
     return reach;
@@ -142,14 +148,14 @@ export class OwnerTable {
           if (distance >= HASHES) break;
           const owner = indices[table[arc]!]!;
           if (owner !== GONE) {
-            const closest = isFresh ? distances[arc - from]! : points.distance(owner, arc);
+            const closest = distances[arc]!;
             if (owner === index ? closest < distance : points.beats(owner, closest, index, distance)) {
               arc += step * points.lead(owner, closest, index, distance);
               continue;
             }
           } else if (!isFresh) continue;
           table[arc] = ticket;
-          distances[arc - from] = distance;
+          distances[arc] = distance;
         }
     }
   }

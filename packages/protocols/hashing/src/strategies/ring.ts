@@ -16,8 +16,8 @@ export interface RingOptions extends HashOptions {
    */
   readonly virtualNodes?: number | undefined;
   /**
-   * The number of equal arcs on the circle: a power of two from 256 to 2^24, default 2^19. Each takes two bytes of memory
-   * (one below 240 nodes). With 5,000 arcs for each node, the busiest node stays within 8 % of the mean.
+   * The number of equal arcs on the circle: a power of two from 256 to 2^24, default 2^19. Each takes up to six bytes of memory
+   * (five below 240 nodes). With 5,000 arcs for each node, the busiest node stays within 8 % of the mean.
    */
   readonly arcs?: number | undefined;
 }

@@ -96,6 +96,9 @@ export abstract class Strategy implements Placement {
   #ownersAt(hash: number, count: number): string[] {
     checkedInteger("count", count, 1, Number.MAX_SAFE_INTEGER);
     if (this.size === 0) throwNoNodes();
-    return this.choose(hash, Math.min(count, this.size)).map((index) => this.roster.ids[index]!);
+    const chosen = this.choose(hash, Math.min(count, this.size));
+    const owners = new Array<string>(chosen.length);
+    for (let at = 0; at < chosen.length; at++) owners[at] = this.roster.ids[chosen[at]!]!;
+    return owners;
   }
 }

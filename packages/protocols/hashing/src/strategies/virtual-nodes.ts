@@ -81,11 +81,16 @@ export class VirtualNodes {
     const at = this.midpoint(arc);
     const stratum = (at / HASHES) | 0;
     const offset = at - stratum * HASHES;
-    this.#found = 0;
-    this.#reach = HASHES - 1;
-    this.#scan(stratum, offset, count);
-    if (this.#reach >= offset) this.#scan((stratum || this.count) - 1, offset + HASHES, count);
-    if (this.#reach >= HASHES - offset) this.#scan((stratum + 1) % this.count, offset - HASHES, count);
+    const share = this.roster.highestWeight / this.roster.totalWeight;
+    // Most points need no ranking if the search begins with a short reach. That is usually enough.
+    for (let reach = Math.ceil(HASHES * (2 * count + 0.5) * share); ; reach *= 8) {
+      this.#found = 0;
+      this.#reach = Math.min(reach, HASHES);
+      this.#scan(stratum, offset, count);
+      if (this.#reach >= offset) this.#scan((stratum || this.count) - 1, offset + HASHES, count);
+      if (this.#reach >= HASHES - offset) this.#scan((stratum + 1) % this.count, offset - HASHES, count);
+      if (reach >= HASHES || this.#reach < reach) return;
+    }
   }
 
   /** Ranks the points of a stratum that are within reach of an offset from its start. */
@@ -97,9 +102,15 @@ export class VirtualNodes {
     let found = this.#found;
     let reach = this.#reach;
     for (let index = 0; index < size; index++) {
-      const point = mix((first[index]! + Math.imul(stratum, second[index]!)) | 0) >>> 0;
-      const distance = Math.abs(point - offset);
-      if (distance > reach) continue;
+      const from = offset > reach ? offset - reach : 0;
+      const to = offset + reach < HASHES ? offset + reach : HASHES - 1;
+      if (to < from) break;
+      index = nextWithin(this.roster, index, stratum, from | 0, (to - from) | 0);
+      if (index === size) break;
+      const distance = Math.abs(
+        (mix((first[index]! + Math.imul(stratum, second[index]!)) | 0) >>> 0) - offset,
+      );
+      if (distance >= HASHES) continue;
       // The node must beat the best one of its zone, or else the last one.
       let at = 0;
       if (zoneOf !== undefined) while (at < found && zoneOf[best[at]!] !== zoneOf[index]) at++;
@@ -188,6 +199,19 @@ export class VirtualNodes {
   }
 }
 
+/** The first node from `start` on whose offset in a stratum is at most `length` above `from`, or else the roster's size. */
+function nextWithin(roster: Roster, start: number, stratum: number, from: number, length: number): number {
+  const { first, second, size } = roster;
+  let index = start;
+  // Most of a search is spent here, so this uses only 32-bit integers.
+  while (
+    index < size &&
+    (mix((first[index]! + Math.imul(stratum, second[index]!)) | 0) - from) >>> 0 > length >>> 0
+  )
+    index++;
+  return index;
+}
+
 /** The lesser of two whole numbers. Unlike `Math.min`, it needs no branch, which a processor could not predict here. */
 function least(a: number, b: number): number {
   return (a + b - Math.abs(a - b)) * 0.5;
@@ -195,7 +219,7 @@ function least(a: number, b: number): number {
 
 /** Costs grow faster than distances, so no node can beat a point of this distance and weight from beyond the result. */
 export function reachOf(distance: number, weight: number, highestWeight: number): number {
-  return Math.ceil(distance * (highestWeight / weight)) + 1;
+  return weight === highestWeight ? distance : Math.ceil(distance * (highestWeight / weight)) + 1;
 }
 
 /**
