@@ -9,11 +9,12 @@ import {
   Partitions,
   type Placement,
   planKeys,
+  planMigration,
   Rendezvous,
   SkeletonRendezvous,
 } from "@coterie/hashing";
-import { elapsedMs, keys, lookupsPerSecond, median, nodeIds, peakLoad } from "./measures.ts";
-import { type MakeRing, peerJump, peerRendezvous, peerRings, peerSkeleton } from "./peers.ts";
+import { cpuMsEach, keys, lookupsPerSecond, median, nodeIds, peakLoad } from "./measures.ts";
+import { type MakeRing, type PeerRing, peerJump, peerRendezvous, peerRings, peerSkeleton } from "./peers.ts";
 import { scale } from "./scale.ts";
 
 export const peers: Readonly<Record<string, string>> = {
@@ -42,7 +43,8 @@ async function contest(bench: Bench): Promise<void> {
   const rings = await peerRings(bench);
   await lookups(bench, rings);
   balance(bench, rings);
-  await changes(bench, rings);
+  movement(bench);
+  await ringCosts(bench, rings["consistent-hash"]);
 }
 
 async function lookups(bench: Bench, rings: Record<string, MakeRing | undefined>): Promise<void> {
@@ -143,28 +145,7 @@ function balance(bench: Bench, rings: Record<string, MakeRing | undefined>): voi
   });
 }
 
-async function changes(bench: Bench, rings: Record<string, MakeRing | undefined>): Promise<void> {
-  const timed = (make: MakeRing | undefined, change: "add" | "remove") => {
-    const made = make?.(ids);
-    return (
-      made &&
-      ((): number => {
-        const add = elapsedMs(() => made.add("guest"));
-        const remove = elapsedMs(() => made.remove("guest"));
-        return change === "add" ? add : remove;
-      })
-    );
-  };
-  for (const change of ["add", "remove"] as const) {
-    await bench.compare({
-      case: change === "add" ? "a node joins the ring (wanted: at most 1 ms)" : "a node leaves the ring",
-      unit: "ms",
-      better: "lower",
-      rounds: 15,
-      ours: timed((names) => new HashRing(names), change)!,
-      peers: Object.fromEntries(Object.entries(rings).map(([name, make]) => [name, timed(make, change)])),
-    });
-  }
+function movement(bench: Bench): void {
   for (const [name, make] of Object.entries({
     ring: HashRing,
     Maglev,
@@ -177,6 +158,48 @@ async function changes(bench: Bench, rings: Record<string, MakeRing | undefined>
       unit: "%",
       better: "lower",
       ours: 100 * share,
+    });
+  }
+}
+
+/** What a ring costs besides `owner`. A build or a change includes the next lookup, which may do its work. */
+async function ringCosts(bench: Bench, peer: MakeRing | undefined): Promise<void> {
+  const some = keys.slice(0, 50_000);
+  const used = (ring: PeerRing): PeerRing => {
+    ring.owner("any");
+    return ring;
+  };
+  const rows: Record<string, (make: MakeRing) => () => unknown> = {
+    "build a ring": (make) => () => used(make(ids)),
+    "a node joins and leaves": (make) => {
+      const ring = used(make(ids));
+      return () => {
+        ring.add("guest");
+        used(ring).remove("guest");
+        used(ring);
+      };
+    },
+    "three owners of 50,000 keys": (make) => {
+      const ring = make(ids);
+      return () => some.map((key) => ring.owners!(key, 3));
+    },
+    // The peer has no plans, so it compares the owners of 50,000 keys.
+    "a plan for three replicas": (make) => {
+      const [before, after] = [make(ids), make([...ids, "guest"])];
+      if (before instanceof HashRing && after instanceof HashRing)
+        return () => planMigration(before, after, { replicas: 3 });
+      return () => some.filter((key) => `${before.owners!(key, 3)}` !== `${after.owners!(key, 3)}`);
+    },
+  };
+  for (const [name, row] of Object.entries(rows)) {
+    const [ours, theirs] = [row((names) => new HashRing(names)), peer && row(peer)];
+    await bench.compare({
+      case: name,
+      unit: "ms",
+      better: "lower",
+      rounds: 5,
+      ours: () => cpuMsEach(ours),
+      peers: { "consistent-hash": theirs && (() => cpuMsEach(theirs)) },
     });
   }
 }

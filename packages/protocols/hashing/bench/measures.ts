@@ -34,6 +34,14 @@ export function lookupsPerSecond(owner: (key: string) => unknown, count: number 
   return (1000 * asked) / spentMs;
 }
 
+/** Repeats some work for 60 ms. Returns the processor time of one repetition. */
+export function cpuMsEach(work: () => unknown): number {
+  const start = cpuMs();
+  let repetitions = 0;
+  for (; cpuMs() - start < 60; repetitions++) work();
+  return (cpuMs() - start) / repetitions;
+}
+
 /** The busiest node's keys, divided by the mean. */
 export function peakLoad(owner: (key: string) => unknown, nodes: number): number {
   const counts = new Map<unknown, number>();

@@ -3,6 +3,7 @@ import type { Bench } from "@coterie/bench";
 /** The ring of another package. */
 export interface PeerRing {
   owner(key: string): unknown;
+  owners?(key: string, count: number): unknown;
   add(id: string): void;
   remove(id: string): void;
 }
@@ -12,7 +13,7 @@ export type MakeRing = (ids: readonly string[]) => PeerRing;
 interface ConsistentHash {
   add(node: string): void;
   remove(node: string): void;
-  get(key: string): string;
+  get(key: string, count?: number): string | string[];
 }
 
 interface Hashring {
@@ -53,6 +54,7 @@ function consistentHashRing(ring: ConsistentHash, ids: readonly string[]): PeerR
   for (const id of ids) ring.add(id);
   return {
     owner: (key) => ring.get(key),
+    owners: (key, count) => ring.get(key, count),
     // It sorts its points at the next lookup, which is therefore part of the measurement.
     add: (id) => {
       ring.add(id);

@@ -24,4 +24,20 @@ export const planted = [
     replace: "    this.revision += 1;",
     test: "test/properties.test.ts",
   },
+  {
+    name: "block-misses-a-join",
+    what: "does not let a new node claim arcs in a block that is already filled",
+    file: "src/strategies/owner-table.ts",
+    find: "this.#tickets.length ? 1 : seen",
+    replace: "this.#tickets.length ? 1 : seen + 1",
+    test: "test/quick.test.ts",
+  },
+  {
+    name: "lighter-node-leads-for-ever",
+    what: "assumes that a heavy node never overtakes a lighter one farther from its point",
+    file: "src/strategies/virtual-nodes.ts",
+    find: "if (weightA < weightB) length =",
+    replace: "if (weightA < 0) length =",
+    test: "test/quick.test.ts",
+  },
 ];

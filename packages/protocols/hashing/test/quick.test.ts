@@ -5,5 +5,6 @@ import "./history.cases.ts";
 import "./ketama.cases.ts";
 import "./migration.cases.ts";
 import "./picture.cases.ts";
+import "./ring-reference.cases.ts";
 import "./small-rings.cases.ts";
 import "./callbacks.cases.ts";

@@ -38,8 +38,8 @@ test("a ring has the same owners before and after it builds its table", async (t
           if (i === buildAt && ring.size > 0) for (const hash of hashes) ring.ownerAt(hash);
         }
         if (ring.size === 0) return void t.throws(() => ring.owner("key"), { instanceOf: NoNodesError });
-        // `ownersAt` never uses the table. The first round builds the table at the latest, and the second only reads it.
-        const expected = hashes.map((hash) => ring.ownersAt(hash, 1)[0]).join();
+        // A search for two owners never uses the table. The first round builds the table at the latest, and the second only reads it.
+        const expected = hashes.map((hash) => ring.ownersAt(hash, 2)[0]).join();
         for (let round = 0; round < 2; round++)
           t.is(hashes.map((hash) => ring.ownerAt(hash)).join(), expected);
       },
