@@ -20,11 +20,10 @@ export class VirtualNodes {
   /** The length of an arc. */
   readonly width: number;
   readonly #candidates: Candidates;
-  /** During a search: the best nodes so far, their distances and number, and how far away a better point can be. */
+  #nodes: Int32Array = new Int32Array(0);
+  /** During a search: the best nodes so far, and their distances. */
   readonly #best: Int32Array = new Int32Array(16);
   readonly #distances: Float64Array = new Float64Array(16);
-  #found = 0;
-  #reach = HASHES;
 
   constructor(roster: Roster, count: number, arcs: number) {
     this.roster = roster;
@@ -76,58 +75,64 @@ export class VirtualNodes {
     return this.#candidates.cheapest(count);
   }
 
-  /** Finds the best nodes of `count` different zones. Looks into a neighbouring stratum only if it is within reach. */
+  /** Finds the best nodes of `count` different zones. Begins with a short reach, so that few points need a rank. */
   #search(arc: number, count: number): void {
-    const at = this.midpoint(arc);
-    const stratum = (at / HASHES) | 0;
-    const offset = at - stratum * HASHES;
-    const share = this.roster.highestWeight / this.roster.totalWeight;
-    // Most points need no ranking if the search begins with a short reach. That is usually enough.
-    for (let reach = Math.ceil(HASHES * (2 * count + 0.5) * share); ; reach *= 8) {
-      this.#found = 0;
-      this.#reach = Math.min(reach, HASHES);
-      this.#scan(stratum, offset, count);
-      if (this.#reach >= offset) this.#scan((stratum || this.count) - 1, offset + HASHES, count);
-      if (this.#reach >= HASHES - offset) this.#scan((stratum + 1) % this.count, offset - HASHES, count);
-      if (reach >= HASHES || this.#reach < reach) return;
+    const { weights, highestWeight, totalWeight } = this.roster;
+    const zoneOf = count === 1 ? undefined : this.roster.zoned().zoneOf;
+    if (this.#nodes.length < 2 * weights.length) this.#nodes = new Int32Array(4 * weights.length);
+    const nodes = this.#nodes;
+    const best = this.#best;
+    const distances = this.#distances;
+    const stratum = (this.midpoint(arc) / HASHES) | 0;
+    for (let limit = Math.ceil((HASHES * (2 * count + 0.5) * highestWeight) / totalWeight); ; limit *= 8) {
+      let found = 0;
+      let reach = least(limit, HASHES - 1);
+      // The arc's own stratum, then the one before and the one after it.
+      for (let turn = 0; turn < 3; turn++) {
+        const near = stratum + (turn === 2 ? 1 : -turn | 0);
+        const offset = this.midpoint(arc) - near * HASHES;
+        const from = offset > reach ? offset - reach : 0;
+        const to = least(offset + reach, HASHES - 1);
+        if (to < from) continue;
+        const length = this.#gather(near, from | 0, (to - from) | 0);
+        for (let next = 0; next < length; next += 2) {
+          const index = nodes[next]!;
+          const distance = Math.abs((nodes[next + 1]! >>> 0) - offset);
+          if (distance > reach) continue;
+          // The node must beat the best one of its zone, or else the last one.
+          let at = 0;
+          if (zoneOf !== undefined) while (at < found && zoneOf[best[at]!] !== zoneOf[index]) at++;
+          if (at === count) at--;
+          let place = at === found ? found++ : at + 1;
+          while (place > 0 && this.beats(index, distance, best[place - 1]!, distances[place - 1]!)) place--;
+          if (place > at) continue;
+          for (; at > place; at--) {
+            best[at] = best[at - 1]!;
+            distances[at] = distances[at - 1]!;
+          }
+          best[at] = index;
+          distances[at] = distance;
+          if (found < count) continue;
+          reach = least(reach, reachOf(distances[count - 1]!, weights[best[count - 1]!]!, highestWeight));
+        }
+      }
+      if (reach < limit) return;
     }
   }
 
-  /** Ranks the points of a stratum that are within reach of an offset from its start. */
-  #scan(stratum: number, offset: number, count: number): void {
-    const { first, second, size, weights, highestWeight } = this.roster;
-    const zoneOf = count === 1 ? undefined : this.roster.zoned().zoneOf;
-    const best = this.#best;
-    const distances = this.#distances;
-    let found = this.#found;
-    let reach = this.#reach;
+  /** Lists index and offset of the points in a stratum that are at most `length` above `from`. Uses only 32-bit integers. */
+  #gather(stratum: number, from: number, length: number): number {
+    const { first, second, size } = this.roster;
+    const same = ((stratum + this.count) % this.count) | 0;
+    const nodes = this.#nodes;
+    let end = 0;
     for (let index = 0; index < size; index++) {
-      const from = offset > reach ? offset - reach : 0;
-      const to = offset + reach < HASHES ? offset + reach : HASHES - 1;
-      if (to < from) break;
-      index = nextWithin(this.roster, index, stratum, from | 0, (to - from) | 0);
-      if (index === size) break;
-      const distance = Math.abs(
-        (mix((first[index]! + Math.imul(stratum, second[index]!)) | 0) >>> 0) - offset,
-      );
-      if (distance >= HASHES) continue;
-      // The node must beat the best one of its zone, or else the last one.
-      let at = 0;
-      if (zoneOf !== undefined) while (at < found && zoneOf[best[at]!] !== zoneOf[index]) at++;
-      if (at === count) at--;
-      if (at === found) found++;
-      else if (!this.beats(index, distance, best[at]!, distances[at]!)) continue;
-      for (; at > 0 && this.beats(index, distance, best[at - 1]!, distances[at - 1]!); at--) {
-        best[at] = best[at - 1]!;
-        distances[at] = distances[at - 1]!;
-      }
-      best[at] = index;
-      distances[at] = distance;
-      if (found < count) continue;
-      reach = least(reach, reachOf(distances[count - 1]!, weights[best[count - 1]!]!, highestWeight));
+      const offset = mix((first[index]! + Math.imul(same, second[index]!)) | 0);
+      if ((offset - from) >>> 0 > length >>> 0) continue;
+      nodes[end++] = index;
+      nodes[end++] = offset;
     }
-    this.#found = found;
-    this.#reach = reach;
+    return end;
   }
 
   /** Whether node a ranks before node b, if their points are at these distances. */
@@ -197,19 +202,6 @@ export class VirtualNodes {
       arc += step * lead;
     }
   }
-}
-
-/** The first node from `start` on whose offset in a stratum is at most `length` above `from`, or else the roster's size. */
-function nextWithin(roster: Roster, start: number, stratum: number, from: number, length: number): number {
-  const { first, second, size } = roster;
-  let index = start;
-  // Most of a search is spent here, so this uses only 32-bit integers.
-  while (
-    index < size &&
-    (mix((first[index]! + Math.imul(stratum, second[index]!)) | 0) - from) >>> 0 > length >>> 0
-  )
-    index++;
-  return index;
 }
 
 /** The lesser of two whole numbers. Unlike `Math.min`, it needs no branch, which a processor could not predict here. */
