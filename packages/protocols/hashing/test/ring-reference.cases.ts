@@ -50,14 +50,14 @@ const node = fc.record({
 const nodes = fc.uniqueArray(node, { selector: ({ id }) => id, minLength: 2, maxLength: 20, size: "max" });
 const hash = fc.constantFrom(murmur3, murmur3, colliding);
 
-test("a ring has the owners of its definition, whichever arcs were looked up between its changes", (t) => {
+test("a ring has the owners of its definition, whichever arcs were looked up between its changes", async (t) => {
   const options = fc.record({
     arcs: fc.constantFrom(ARCS, 2 ** 18, 2 ** 19),
     virtualNodes: fc.constantFrom(1, 3, 3000, 4096, 4096),
     hash,
   });
   const changes = fc.array(fc.tuple(node, fc.constantFrom(0, 5, 200)), { maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(nodes, changes, options, fc.integer({ min: 1, max: 6 }), (first, changes, options, count) => {
       const ring = new HashRing([...first, ..."123456789"], options);
       for (const [changed, lookups] of [[first[0]!, 200] as const, ...changes]) {
@@ -94,7 +94,7 @@ test("a ring keeps its owners while hundreds of nodes come and go, and while it 
   }
 });
 
-test("a plan between similar rings equals the plan from all of their arcs", (t) => {
+test("a plan between similar rings equals the plan from all of their arcs", async (t) => {
   const options = fc.record({ arcs: fc.constant(1024), virtualNodes: fc.constantFrom(1, 3, 16), hash });
   /** Hides that the placement is a ring. */
   const hidden = (ring: HashRing): HashRing =>
@@ -102,7 +102,7 @@ test("a plan between similar rings equals the plan from all of their arcs", (t) 
       get: (target, name: keyof HashRing) =>
         typeof target[name] === "function" ? target[name].bind(target) : target[name],
     });
-  fc.assert(
+  await fc.assert(
     fc.property(nodes, node, options, fc.integer({ min: 1, max: 5 }), (first, joined, options, replicas) => {
       const before = new HashRing(first, options);
       const after = new HashRing([...first.slice(1).filter(({ id }) => id !== joined.id), joined], options);
