@@ -127,3 +127,17 @@ test("few owners are the start of many owners, also with a zone of one node", (t
         t.is(placement.owners(key, count).join(), all.slice(0, count).join());
     }
 });
+
+test("of two nodes with the same points, the lighter one wins by its id where their costs round to the same number", (t) => {
+  const options = { hash: { name: "constant", bytes: () => 1 } };
+  const heavier = { id: "b", weight: 1.9 + Number.EPSILON };
+  const pair = [heavier, { id: "a", weight: 1.9 }];
+  const withTable = new HashRing([...pair, ..."stuvwxy"], options);
+  const hashes = Array.from({ length: 256 }, (_, arc) => hashOf(arc, withTable.cells));
+  const expected = hashes.map((at) => withTable.ownersAt(at, withTable.size)[0]);
+  t.true(expected.includes("a"));
+  t.is(hashes.map((at) => withTable.ownerAt(at)).join(), expected.join());
+  const small = { ...options, virtualNodes: 1, arcs: ARCS };
+  const plan = planMigration(new HashRing([heavier], small), new HashRing(pair, small));
+  t.is(plan.moves[0]?.share, 69 / ARCS);
+});

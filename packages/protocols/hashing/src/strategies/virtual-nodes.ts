@@ -155,6 +155,8 @@ export class VirtualNodes {
   lead(a: number, distanceA: number, b: number, distanceB: number): number {
     const weightA = this.roster.weights[a]!;
     const weightB = this.roster.weights[b]!;
+    // At equal distances, nearly equal weights give equal costs at some arcs, where the ids decide.
+    if (distanceA === distanceB && weightA !== weightB) return 0;
     let length = HASHES;
     // A lighter node leads while its distance for each unit of weight is less.
     if (weightA < weightB) length = (distanceB * weightA - distanceA * weightB) / (weightB - weightA) - 1;
