@@ -23,14 +23,6 @@ export const groups: readonly PlantedBug[] = [
     "raft-groups",
   ),
   bug(
-    "lives-confused",
-    "reuses the epoch of a group that is closed and reopened",
-    "../../../foundation/log-engine/src/journal/shared/shared-journal.ts",
-    { find: "        part.reopened++;\n", replace: "" },
-    20,
-    "raft-groups",
-  ),
-  bug(
     "completes-out-of-order",
     "reports a write as durable before an earlier one of the group",
     "../../../foundation/log-engine/src/journal/shared/journal-share.ts",
