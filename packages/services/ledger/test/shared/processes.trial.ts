@@ -5,6 +5,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
+import { adoptFolder } from "@coterie/host";
 import { freePorts, temporaryFolder, until } from "@coterie/test-support";
 import test from "ava";
 import { createKey, createWitness, verifierOf, verifyReceipt } from "../../src/index.ts";
@@ -124,6 +125,7 @@ test("three processes with a witness append 1,000 entries through a kill, and fo
 
   await killAll();
   await cp(join(folder, "original"), join(folder, "restored"), { recursive: true });
+  for (const id of ids) await adoptFolder(join(folder, "restored", id));
   for (const id of ids) start("original", id);
   const last = (await call<number>("a", { op: "append", entries: ["x", "y", "z"] })) + 2;
   for (const id of ids)
