@@ -49,7 +49,7 @@ test("each protocol's first example compiles in strict mode, with the annotation
     const text = readFileSync(join(root, page), "utf8");
     let { code } = example;
     for (const [javaScript, typeScript] of annotations[name] ?? []) {
-      t.true(text.match(/In strict TypeScript.*/)?.[0].includes(typeScript), `${page} shows ${typeScript}`);
+      t.true(text.match(/strict TypeScript.*/)?.[0].includes(typeScript), `${page} shows ${typeScript}`);
       code = code.replaceAll(javaScript, typeScript);
     }
     return [{ page, blocks: [{ ...example, language: "ts", code }] }];
