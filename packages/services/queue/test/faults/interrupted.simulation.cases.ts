@@ -118,6 +118,7 @@ test("other interrupted calls leave nothing behind [slow]", async (t) => {
       const { pending_proposals, pending_reads, sessions } = queues.log.metrics();
       return { counts, pending_proposals, pending_reads, sessions };
     };
-    t.true((await interruptCall(world, { ...settled, prepare, call, left })) > 1, name);
+    // A timeout is taken from an earlier call, so a call with shorter delays can end before it.
+    t.true((await interruptCall(world, { ...settled, prepare, call, left })) > 0, name);
   }
 });
