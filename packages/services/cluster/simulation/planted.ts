@@ -149,13 +149,6 @@ export const notFoundYet: readonly PlantedBug[] = [
     "host.disk",
   ),
   takeBack(
-    "edit-before-power-failure",
-    "The workload confirms an edit before it is on the disk.",
-    "cluster/simulation/workload/application.ts",
-    'documents.export({ names: ["notes"], ...wait })',
-    "[]",
-  ),
-  takeBack(
     "restart-during-backup",
     "The checker does not let a backup file fail when its sender restarts.",
     "cluster/simulation/deployed/incidents.ts",

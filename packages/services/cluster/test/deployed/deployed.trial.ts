@@ -31,7 +31,6 @@ for (const [name, bug, kind, symptom] of [
   ["timer-after-closing", "timer-after-closing", "no shutdown", /n1 has closed, and still has timers/],
   ["snapshot-after-first-copy", "snapshot-before-backup", "backup", /has a gap that ends/],
   ["first-edit-on-a-full-disk", "origin-on-a-full-disk", "stop on a full disk", /cluster\/origin/],
-  ["edit-before-power-failure", "edit-before-power-failure", "audit", /taken effect 0 times/],
   ["crash-of-a-backups-sender", "restart-during-backup", "unexpected error", /has not sent its copy/],
 ] as const)
   test.serial(`the plan ${name} finds the bug ${bug}`, (t) => {
