@@ -35,6 +35,7 @@ import { ChangeLog } from "./change-log.ts";
 import { ClusterGuard, type ClusterGuardParts } from "./cluster-guard.ts";
 import { HostOptionError, OutdatedFolderError } from "./errors.ts";
 import { type Claim, claim, demandOwner } from "./folder.ts";
+import { gcCredit } from "./gc-credit.ts";
 import { RememberedAddresses, watchPeers } from "./remembered-addresses.ts";
 import { withReserve } from "./reserve.ts";
 import { birthsIn, closeStamp } from "./stamp.ts";
@@ -450,6 +451,10 @@ class RealHost implements Host, Closable {
 
   reach(_point: string): void {}
 
+  noteLargeBuffers(bytes: number): void {
+    gcCredit().spend(bytes);
+  }
+
   metrics(): Readonly<Record<string, number>> {
     return this.#metrics.read();
   }
@@ -477,6 +482,7 @@ class RealHost implements Host, Closable {
     await this.#storing.catch(() => {});
     this.#cancelStoring?.();
     await this.#fence[Symbol.asyncDispose]();
+    gcCredit().release();
     this.#changes[Symbol.dispose]();
     this.#log.close();
     this.#isClosed = true;

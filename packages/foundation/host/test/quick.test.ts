@@ -6,6 +6,7 @@ import "./clusters.cases.ts";
 import "./copies.cases.ts";
 import "./create-host.cases.ts";
 import "./folder.model.cases.ts";
+import "./gc-credit.cases.ts";
 import "./guard-memory.cases.ts";
 import "./part-stack.cases.ts";
 import "./remembered-addresses.cases.ts";

@@ -5,3 +5,4 @@ import "./snapshots/large-snapshot.cases.ts";
 import "./recovery/recover-quorum.cases.ts";
 import "./state-machines/state-machine-throws.cases.ts";
 import "./state-machines/table.cases.ts";
+import "./node/collections.cases.ts";

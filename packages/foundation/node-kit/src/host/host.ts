@@ -85,6 +85,8 @@ export interface Host extends AsyncDisposable {
   readonly health?: Health;
   /** Marks a point at which a crash may be critical, such as `raft:after-persist`. A simulated host can crash exactly there. */
   reach(point: string): void;
+  /** @internal Reports new large buffers that stay in use for a while, so that the real host can space out garbage collections. */
+  noteLargeBuffers?(bytes: number): void;
   /**
    * The metrics of everything that runs on the host, in snake_case and prefixed with the name of their source:
    * `transport_dropped_outbox_full`.

@@ -39,6 +39,8 @@ export interface FeedParts<Result> {
 }
 
 const none: readonly Entry[] = [];
+/** With shorter commands, garbage collections are a small part of the work. */
+const largeBytesMin = 8_192;
 
 /** Passes committed entries and snapshots to the state, or to its repair. Tells the other parts what was applied. */
 export class StateFeed<Message, Command, Result, Query, Answer> {
@@ -194,6 +196,7 @@ export class StateFeed<Message, Command, Result, Query, Answer> {
     const { repair, applied, agreement, proposer } = this.#parts;
     // A repair applies entries that the protocol has already seen.
     const isRepeated = repair.isActive;
+    if (entry.data.length >= largeBytesMin) this.#noteLarge(entry);
     if (outcome !== undefined) this.#hasChanged = true;
     if (outcome === undefined) {
       if (isRepeated) return;
@@ -202,6 +205,12 @@ export class StateFeed<Message, Command, Result, Query, Answer> {
     } else if (entry.origin === this.#opened.host.id) proposer.answer(entry.id, outcome as Outcome<Result>);
     else proposer.passed(entry.data.length);
     if (!isRepeated) this.#parts.digests?.applied(entry);
+  }
+
+  /** A command takes one buffer in the log and one in the state machine. Its proposer also has the caller's buffer. */
+  #noteLarge({ data, origin }: Entry): void {
+    const { host } = this.#opened;
+    host.noteLargeBuffers?.(data.length * (origin === host.id ? 3 : 2));
   }
 
   onDone(index: number): void {
