@@ -22,6 +22,7 @@ export class WriteFence implements AsyncDisposable {
       rename: (from, to) => this.#change(() => files.rename(from, to)),
       remove: (path) => this.#change(() => files.remove(path)),
       syncFolder: (folder) => files.syncFolder(folder),
+      ...(files.freeBytes && { freeBytes: () => files.freeBytes!() }),
     };
   }
 

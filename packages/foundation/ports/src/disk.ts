@@ -18,6 +18,8 @@ export interface Disk {
   remove(path: string): Promise<void>;
   /** Makes the names in a folder durable. */
   syncFolder(folder: string): Promise<void>;
+  /** @internal The free space of the file system, regardless of quotas. Without it, a journal reserves all its space ahead. */
+  freeBytes?(): Promise<number>;
 }
 
 /** An open file. Calls take effect in the order in which they were made, even if they are not awaited. */

@@ -20,5 +20,6 @@ import "./journal/journal.read.cases.ts";
 import "./journal/journal.verify.cases.ts";
 import "./atomic-file/mirrored-file.cases.ts";
 import "./journal/records.cases.ts";
+import "./journal/sparse-segments.cases.ts";
 import "./snapshot.cases.ts";
 import "./syncs.cases.ts";

@@ -290,6 +290,13 @@ class RealDisk implements Disk {
     return attempt(this.#watch, `sync of folder ${folder}`, at, () => syncNames(this.#system, at));
   }
 
+  freeBytes(): Promise<number> {
+    return attempt(this.#watch, "query of the free space", this.#root, async () => {
+      const { bavail, frsize, bsize } = await this.#system.call("statfs", this.#root);
+      return bavail * (frsize || bsize);
+    });
+  }
+
   #locate(path: string): string {
     return join(this.#root, checkPath(path));
   }

@@ -1,4 +1,4 @@
-import type { Disk } from "@coterie/ports";
+import type { Disk, DiskFile } from "@coterie/ports";
 import { JournalCorruptError, JournalMismatchError } from "../../errors.ts";
 import { inside } from "../../path.ts";
 import {
@@ -46,9 +46,15 @@ export function segmentPath(folder: string, base: number): string {
 /**
  * Creates an empty segment, filled with zeros. Writing a record into it then changes neither the size of the file nor its
  * block map, and such a write is about a third cheaper to sync than an append. The file gets its name only when it is
- * complete and durable: a crash leaves a draft, which the next open removes.
+ * complete and durable: a crash leaves a draft, which the next open removes. A sparse segment reads the same, but its
+ * zeros are not written.
  */
-export async function createSegment(disk: Disk, folder: string, header: SegmentHeader): Promise<Segment> {
+export async function createSegment(
+  disk: Disk,
+  folder: string,
+  header: SegmentHeader,
+  isSparse: boolean = false,
+): Promise<Segment> {
   if (!Number.isSafeInteger(header.base + header.bytes))
     throw new RangeError(`position ${header.base} is too large: start a new journal`);
   const draft = inside(folder, draftName);
@@ -56,9 +62,8 @@ export async function createSegment(disk: Disk, folder: string, header: SegmentH
   try {
     await using file = await disk.open(draft, { create: true });
     await file.truncate(0);
-    const zeros = new Uint8Array(Math.min(fillBytes, header.bytes));
-    for (let at = 0; at < header.bytes; at += zeros.length)
-      await file.write(at, [zeros.subarray(0, header.bytes - at)]);
+    if (isSparse) await file.truncate(header.bytes);
+    else await writeZeros(file, header.bytes);
     await file.write(0, [encodeSegmentHeader(header)]);
     await file.sync();
   } catch (error) {
@@ -69,6 +74,11 @@ export async function createSegment(disk: Disk, folder: string, header: SegmentH
   await disk.rename(draft, path);
   await disk.syncFolder(folder);
   return { path, base: header.base, bytes: header.bytes };
+}
+
+async function writeZeros(file: DiskFile, bytes: number): Promise<void> {
+  const zeros = new Uint8Array(Math.min(fillBytes, bytes));
+  for (let at = 0; at < bytes; at += zeros.length) await file.write(at, [zeros.subarray(0, bytes - at)]);
 }
 
 /** Returns the journal's segments, oldest first, and removes an incomplete one. */

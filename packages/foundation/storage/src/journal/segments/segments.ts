@@ -12,11 +12,14 @@ import type { JournalSettings } from "../options.ts";
 import type { ExtentFile } from "./extent.ts";
 import { type Excerpt, type RecordPlace, readExcerpt, readPlaces } from "./read.ts";
 import { createSegment, endOf, inspectSegment, type Segment, type UsedSegment } from "./segment.ts";
+import { SparsePolicy } from "./sparse-policy.ts";
 
 /** How much `verify` reads in one step. */
 const verifyBytes = 256 * 1024;
 /** If the disk has no room for a whole segment, the segment's size is a multiple of this. */
 const smallBytes = 128 * 1024;
+/** A sparse segment that is not needed within this time is replaced by one that reserves its space. */
+const sparseMs = 1_000;
 
 /** The segments of an open journal. Reads them, creates the next segment ahead of time and removes old segments. */
 export class Segments {
@@ -35,6 +38,9 @@ export class Segments {
   #lacksNext = false;
   readonly #patience: AbortController = new AbortController();
   readonly #stopListening: Cancel | undefined;
+  readonly #sparse: SparsePolicy;
+  /** Cancels the replacement of a prepared segment that is sparse. */
+  #cancelReplacement: Cancel | undefined;
 
   constructor(
     disk: Disk,
@@ -47,7 +53,11 @@ export class Segments {
     this.#identity = identityHash(settings.identity);
     this.#extent = extent;
     this.#used = [...used];
-    this.#stopListening = settings.room?.onShortage(() => this.#releaseNext());
+    this.#sparse = new SparsePolicy(disk, settings);
+    this.#stopListening = settings.room?.onShortage(() => {
+      this.#sparse.forbid();
+      this.#releaseNext();
+    });
   }
 
   get start(): number {
@@ -60,7 +70,9 @@ export class Segments {
 
   /** Called when the records of the last segment are durable up to position `end`. */
   extend(end: number): void {
-    this.#used.at(-1)!.end = end;
+    const last = this.#used.at(-1)!;
+    this.#sparse.noteWrite(end - last.end);
+    last.end = end;
     this.#extent?.extend(end);
   }
 
@@ -110,10 +122,33 @@ export class Segments {
   /** Starts creating the next segment, unless that has already begun. `advance` reports any failure. */
   prepare(): void {
     if (this.#preparing) return;
-    this.#preparing = this.#make();
-    this.#preparing.catch((error: unknown) => {
+    if (this.#sparse.isWanted) this.#prepareSparse();
+    else this.#setPreparing(this.#make());
+  }
+
+  #setPreparing(preparing: Promise<Segment>): void {
+    this.#preparing = preparing;
+    preparing.catch((error: unknown) => {
       this.#lacksNext = isDiskFull(error);
       if (this.#lacksNext) this.#settings.room?.makeRoom();
+    });
+  }
+
+  /**
+   * If the large writes end, the segment is made again with zeros. The journal then has space to give up on a full disk, which
+   * lets it go on writing to a current segment that is sparse.
+   */
+  #prepareSparse(): void {
+    const { clock, segmentBytes } = this.#settings;
+    const hasRoom = this.#sparse.hasPlentyOfRoom();
+    const preparing = hasRoom.then((isSparse) => this.#make(segmentBytes, isSparse));
+    this.#setPreparing(preparing);
+    if (this.#patience.signal.aborted) return;
+    this.#cancelReplacement?.();
+    this.#cancelReplacement = clock!.wake(clock!.now() + sparseMs, () => {
+      // Once `advance` has the segment, records may be in it.
+      if (this.#preparing !== preparing || this.#isAdvancing || this.#lacksNext) return;
+      this.#setPreparing(preparing.then(async (segment) => ((await hasRoom) ? this.#make() : segment)));
     });
   }
 
@@ -173,7 +208,7 @@ export class Segments {
     return trimmed;
   }
 
-  /** A copy-on-write file system needs room even to overwrite a segment. Throws `error` unless the journal can wait for room. */
+  /** A sparse segment or a copy-on-write file system needs room for each write. Throws `error` unless the journal can wait for room. */
   async writeAgain(error: unknown, write: () => Promise<void>): Promise<void> {
     const { room } = this.#settings;
     if (room === undefined || !isDiskFull(error)) throw error;
@@ -183,6 +218,7 @@ export class Segments {
   /** Ends the wait for room, and all later ones. */
   stopWaiting(): void {
     this.#stopListening?.();
+    this.#cancelReplacement?.();
     this.#patience.abort();
   }
 
@@ -210,8 +246,8 @@ export class Segments {
     }
   }
 
-  #make(bytes: number = this.#settings.segmentBytes): Promise<Segment> {
+  #make(bytes: number = this.#settings.segmentBytes, isSparse: boolean = false): Promise<Segment> {
     const { folder, identity } = this.#settings;
-    return createSegment(this.#disk, folder, { base: endOf(this.#used.at(-1)!), bytes, identity });
+    return createSegment(this.#disk, folder, { base: endOf(this.#used.at(-1)!), bytes, identity }, isSparse);
   }
 }

@@ -1,0 +1,153 @@
+import { idle, ManualClock } from "@coterie/test-support";
+import test from "ava";
+import { DiskFullError, diskRoomOf, memoryDisk, openHealingJournal, openJournal } from "../../src/index.ts";
+import { CrashDisk, chance } from "../support/crash-disk.ts";
+import { numberOf, record } from "../support/records.ts";
+
+const segmentBytes = 2 ** 20;
+const largeBytes = 250_000;
+const pageBytes = 4_096;
+
+const openers = {
+  "a journal": openJournal,
+  "a healing journal": (disk, options) =>
+    openHealingJournal(disk, {
+      ...options,
+      healing: { health: undefined, atOpen: "refuse", records: () => [] },
+      onFailure: () => {},
+    }),
+};
+
+/** A disk on which only written pages take space. It always reports `freeBytes`, as under a quota. */
+function pagedDisk(disk = memoryDisk()) {
+  const pages = new Map();
+  const usedBytes = () => [...pages.values()].reduce((sum, { size }) => sum + size * pageBytes, 0);
+  const scene = { disk, usedBytes, freeBytes: 2 ** 30, bytesMax: Infinity, sparseSegments: 0 };
+  const { open, remove, rename } = disk;
+  disk.freeBytes = async () => scene.freeBytes;
+  disk.open = async (path, options) => {
+    const file = await open.call(disk, path, options);
+    const own = pages.getOrInsert(path, new Set());
+    const { write, truncate } = file;
+    file.write = async (position, [chunk]) => {
+      for (let page = Math.floor(position / pageBytes); page * pageBytes < position + chunk.length; page++) {
+        if (own.has(page) || usedBytes() < scene.bytesMax) own.add(page);
+        else {
+          await write.call(file, position, [chunk.subarray(0, Math.max(0, page * pageBytes - position))]);
+          throw new DiskFullError("full");
+        }
+      }
+      await write.call(file, position, [chunk]);
+    };
+    file.truncate = (length) => {
+      if (length === segmentBytes) scene.sparseSegments++;
+      return truncate.call(file, length);
+    };
+    return file;
+  };
+  disk.remove = (path) => remove.call(disk, path).then(() => void pages.delete(path));
+  disk.rename = async (from, to) => {
+    await rename.call(disk, from, to);
+    pages.set(to, pages.get(from));
+    pages.delete(from);
+  };
+  return scene;
+}
+
+async function opened(disk, open = openJournal, changes = {}) {
+  const clock = new ManualClock();
+  const room = diskRoomOf({ clock, health: { impair: () => () => {} } });
+  const numbers = [];
+  const replay = (bytes) => void numbers.push(numberOf(bytes));
+  const journal = await open(disk, { folder: "j", segmentBytes, clock, room, replay, ...changes });
+  const writer = { clock, room, numbers, journal, acknowledged: numbers.length };
+  writer.append = async (count, bytes = largeBytes) => {
+    for (let i = 0; i < count; i++) {
+      await journal.append([record(writer.acknowledged, bytes)]);
+      writer.acknowledged++;
+    }
+  };
+  return writer;
+}
+
+const upTo = (count) => [...Array(count).keys()];
+
+test("segments are sparse only under large writes, with plenty of room, in a journal that can wait", async (t) => {
+  async function hasSparse(prepare, { bytes = largeBytes, ...changes } = {}) {
+    const scene = pagedDisk();
+    const writer = await opened(scene.disk, openJournal, changes);
+    prepare(scene, writer);
+    await writer.append(24, bytes);
+    await writer.journal[Symbol.asyncDispose]();
+    t.is(writer.clock.alarms.size, 0);
+    return scene.sparseSegments > 0;
+  }
+  t.true(await hasSparse(() => {}));
+  t.false(await hasSparse(() => {}, { bytes: 100_000 }));
+  t.false(await hasSparse(() => {}, { room: undefined }));
+  t.false(await hasSparse(() => {}, { clock: undefined }));
+  t.false(await hasSparse((scene) => scene.freeBytes--));
+  t.false(
+    await hasSparse(({ disk }) => Object.assign(disk, { freeBytes: () => Promise.reject(new Error()) })),
+  );
+  t.false(await hasSparse((_, { room }) => room.makeRoom()));
+});
+
+test("the replacement of a sparse segment never hits one with records, whenever its timer fires", async (t) => {
+  for (let turns = 0; turns < 40; turns += 3) {
+    const { disk } = pagedDisk();
+    const { append, clock, journal } = await opened(disk);
+    await append(16);
+    const appended = append(2);
+    for (let turn = 0; turn < turns; turn++) await null;
+    for (const alarm of [...clock.alarms]) if (clock.alarms.delete(alarm)) alarm.act();
+    await appended;
+    await journal[Symbol.asyncDispose]();
+    t.deepEqual((await opened(disk)).numbers, upTo(18));
+  }
+});
+
+for (const [kind, open] of Object.entries(openers)) {
+  test(`${kind} waits if the disk fills within a sparse segment, and loses nothing`, async (t) => {
+    const scene = pagedDisk();
+    const writer = await opened(scene.disk, open);
+    await writer.append(21);
+    await idle();
+    scene.bytesMax = scene.usedBytes() + 100_000;
+    const appended = writer.append(8);
+    await writer.clock.pass(3_000);
+    t.deepEqual([writer.acknowledged, writer.room.isFull], [21, true]);
+    scene.bytesMax = Infinity;
+    await writer.clock.until(appended);
+    await writer.journal[Symbol.asyncDispose]();
+    t.deepEqual((await opened(scene.disk, open)).numbers, upTo(29));
+  });
+
+  test(`${kind} has space to give up soon after its large writes end`, async (t) => {
+    const scene = pagedDisk();
+    const writer = await opened(scene.disk, open);
+    await writer.append(21);
+    await writer.clock.pass(1_000);
+    t.true(scene.sparseSegments > 1);
+    scene.bytesMax = scene.usedBytes();
+    await writer.clock.until(writer.append(3));
+    await writer.journal[Symbol.asyncDispose]();
+    t.deepEqual((await opened(scene.disk, open)).numbers, upTo(24));
+  });
+
+  test(`${kind} with sparse segments survives a power failure at any operation [slow]`, async (t) => {
+    for (let after = 0, hasCrashed = true; hasCrashed; after++) {
+      const scene = pagedDisk(new CrashDisk(chance(after)));
+      const writer = await opened(scene.disk, open, { writesMax: 1 + (after % 2) });
+      await writer.append(16);
+      scene.disk.faults = { crashAt: scene.disk.operations + after };
+      await writer.append(2).catch(() => {});
+      await writer.clock.pass(1_000);
+      await writer.append(3).catch(() => {});
+      hasCrashed = scene.disk.crashed;
+      if (!hasCrashed) t.true(after > 40 && scene.sparseSegments > 1);
+      const { numbers } = await opened(scene.disk.restart(), open);
+      t.deepEqual(numbers, upTo(Math.max(numbers.length, writer.acknowledged)));
+    }
+  });
+}
