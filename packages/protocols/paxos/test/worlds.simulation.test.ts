@@ -8,3 +8,5 @@ import { testFolderWorlds } from "@coterie/consensus-suites/test/folder-worlds";
 import { operated } from "../simulation/paxos-histories.suite.ts";
 
 testFolderWorlds(operated);
+
+import "./log/large-commands.simulation.cases.ts";

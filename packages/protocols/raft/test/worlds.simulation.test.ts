@@ -4,6 +4,7 @@ import "./state-machines/agreement.simulation.cases.ts";
 import "./node/arguments.simulation.cases.ts";
 import "./node/sessions.simulation.cases.ts";
 import "./node/crash-points.simulation.cases.ts";
+import "./node/large-commands.simulation.cases.ts";
 import "./membership/first-members.simulation.cases.ts";
 import "./groups/copies.simulation.cases.ts";
 import "./groups/groups.simulation.cases.ts";
