@@ -36,6 +36,7 @@ export class GcCredit {
   /** Allocated bytes for which no piece has been freed yet. */
   #owedBytes = 0;
   #periodBytes = 0;
+  #isFlowing = false;
   #cancelPeriod: Cancel | undefined;
 
   constructor(clock: Clock, isWorthwhile: () => boolean) {
@@ -51,15 +52,17 @@ export class GcCredit {
   spend(bytes: number): void {
     if (this.#cancelPeriod === undefined) this.#beginPeriod();
     this.#periodBytes += bytes;
+    this.#isFlowing ||= this.#periodBytes >= flowBytesMin;
     for (this.#owedBytes += bytes; this.#owedBytes >= pieceBytes; this.#owedBytes -= pieceBytes)
       if (this.#pieces.length > 0) this.#pieces.pop()!.transferToFixedLength(0);
-      else if (this.#periodBytes >= flowBytesMin && this.#isWorthwhile()) this.#refill();
+      else if (this.#isFlowing && this.#isWorthwhile()) this.#refill();
   }
 
   /** Frees the credit and ends the timer. A further flow begins them again. */
   release(): void {
     this.#cancelPeriod?.();
     this.#cancelPeriod = undefined;
+    this.#isFlowing = false;
     for (const piece of this.#pieces.splice(0)) piece.transferToFixedLength(0);
   }
 

@@ -28,7 +28,11 @@ test("the credit holds buffers and a timer only while large commands flow", asyn
   t.is(await flow(10, 6), 0, "a trickle needs no credit");
   t.is(await flow(1, 28), 64);
   t.is(credit.bytes, 44 * mebibyte);
-  t.is(await flow(3, 50), 64, "the credit is refilled");
+  await flow(1, 44);
+  t.is(credit.bytes, 0);
+  credit.spend(2 * mebibyte);
+  t.is(credit.bytes, 64 * mebibyte, "the credit is refilled at once");
+  await flow(3, 50);
   await flow(1, 1);
   t.deepEqual([credit.bytes, clock.alarms.size], [0, 0]);
   t.is(await flow(1, 10), 64);
