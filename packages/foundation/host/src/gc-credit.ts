@@ -14,8 +14,8 @@ const pieceBytes = 2 * 2 ** 20;
 /** This much garbage may wait for a collection. */
 const creditBytes = 64 * 2 ** 20;
 /** A flow lasts as long as each period brings `flowBytesMin`. */
-const periodMs = 1_000;
-const flowBytesMin = 8 * 2 ** 20;
+const periodMs = 5_000;
+const flowBytesMin = 16 * 2 ** 20;
 /** A larger heap has a large allowance of its own, so refills would only add collections. */
 const heapBytesMax = 64 * 2 ** 20;
 /** A container with less memory cannot spare the credit. */

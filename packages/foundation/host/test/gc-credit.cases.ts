@@ -7,15 +7,15 @@ const mebibyte = 2 ** 20;
 function scene(isWorthwhile = () => true) {
   const clock = new ManualClock();
   const credit = new GcCredit(clock, isWorthwhile);
-  /** Spends this many mebibytes in each second. Returns the most that the credit held. */
-  async function flow(seconds, mebibytes) {
+  /** Spends this many mebibytes in each period of five seconds. Returns the most that the credit held. */
+  async function flow(periods, mebibytes) {
     let most = 0;
-    for (let second = 0; second < seconds; second++) {
+    for (let period = 0; period < periods; period++) {
       for (let i = 0; i < mebibytes; i++) {
         credit.spend(mebibyte);
         most = Math.max(most, credit.bytes / mebibyte);
       }
-      await clock.pass(1_000);
+      await clock.pass(5_000);
     }
     return most;
   }
@@ -25,8 +25,8 @@ function scene(isWorthwhile = () => true) {
 test("the credit holds buffers and a timer only while large commands flow", async (t) => {
   const { clock, credit, flow } = scene();
   t.is(clock.alarms.size, 0);
-  t.is(await flow(10, 6), 0, "a trickle needs no credit");
-  t.is(await flow(1, 28), 64);
+  t.is(await flow(10, 14), 0, "a trickle needs no credit");
+  t.is(await flow(1, 36), 64);
   t.is(credit.bytes, 44 * mebibyte);
   await flow(1, 44);
   t.is(credit.bytes, 0);
@@ -35,7 +35,7 @@ test("the credit holds buffers and a timer only while large commands flow", asyn
   await flow(3, 50);
   await flow(1, 1);
   t.deepEqual([credit.bytes, clock.alarms.size], [0, 0]);
-  t.is(await flow(1, 10), 64);
+  t.is(await flow(1, 18), 64);
   credit.release();
   t.deepEqual([credit.bytes, clock.alarms.size], [0, 0]);
 });
