@@ -74,6 +74,8 @@ export interface OpenParts<Message, Command, Result, Query, Answer> {
   readonly protocol: Protocol;
   readonly options: LogOptions<Command, Result, Query, Answer>;
   readonly messages: Codec<Message>;
+  /** @internal Sends large `bytes` fields without a copy. They must never change, and the codec must be a generated one. */
+  readonly lend?: boolean;
   /** The record to write when this node opens the group for the first time. */
   readonly bootstrap: Bootstrap;
   /** Opens a share of a shared journal. The journal's owner counts in `host.epoch` how often the log was opened. */
@@ -113,7 +115,7 @@ export async function openLog<Message, Command, Result, Query, Answer, Node>(
     inMemory?.hasAddedFields?.() === true && replica.level >= Math.max(1, replica.readsVersion);
   // Open the channel first, because this fails if the host already has a member of the group.
   const channel = ofMembers(
-    host.transport.open(`${protocol.name}/${options.group}`, messages),
+    host.transport.open(`${protocol.name}/${options.group}`, messages, { lend: parts.lend === true }),
     isMember,
     (node) =>
       host.warn(

@@ -35,6 +35,7 @@ export async function openConsensus<Body extends MessageBody, Command, Result, Q
       protocol: { name, errors, termStep, trustsMembers: true },
       options,
       messages,
+      lend: true,
       bootstrap: bootstrap(host.id, options),
       openJournal: shared?.open,
     },
