@@ -93,7 +93,7 @@ test("segments are sparse only under large writes, with plenty of room, in a jou
   t.false(await hasSparse((_, { room }) => room.makeRoom()));
 });
 
-test("the replacement of a sparse segment never hits one with records, whenever its timer fires", async (t) => {
+test("the replacement of a sparse segment never hits one with records, whenever its timer fires [slow]", async (t) => {
   for (let turns = 0; turns < 40; turns += 3) {
     const { disk } = pagedDisk();
     const { append, clock, journal } = await opened(disk);
@@ -108,7 +108,7 @@ test("the replacement of a sparse segment never hits one with records, whenever 
 });
 
 for (const [kind, open] of Object.entries(openers)) {
-  test(`${kind} waits if the disk fills within a sparse segment, and loses nothing`, async (t) => {
+  test(`${kind} waits if the disk fills within a sparse segment, and loses nothing [slow]`, async (t) => {
     const scene = pagedDisk();
     const writer = await opened(scene.disk, open);
     await writer.append(21);
