@@ -6,6 +6,7 @@ import type { Cancel, Clock, Codec, NodeId, SendOptions, Transport } from "@cote
 import { InvalidOptionError } from "../errors.ts";
 import { PublishKind, PublishMessage } from "../gen/publish.ts";
 import { atOnce } from "../outbox/flush-queue.ts";
+import { PrefixIndex } from "./prefix-index.ts";
 import { Publisher, type PublisherBounds } from "./publisher.ts";
 
 export interface TopicsOptions extends Partial<PublisherBounds> {
@@ -58,8 +59,7 @@ interface Subscription<Message> {
 /** This node's subscriptions to one publisher, and the number of the last message that it has received. */
 interface Heard<Message> {
   readonly subscriptions: Set<Subscription<Message>>;
-  /** The number of subscriptions with each prefix. */
-  readonly prefixes: Map<string, number>;
+  readonly byPrefix: PrefixIndex<Subscription<Message>>;
   /** Tells the publications for these subscriptions from those for earlier ones. */
   readonly token: number;
   incarnation: number;
@@ -71,8 +71,8 @@ interface Heard<Message> {
 const empty = PublishMessage.decode(new Uint8Array(0));
 
 /** A retained message is only for the subscriptions that were new to the publisher. */
-function isFor({ topic, subscription, prefixes }: PublishMessage, number: number, prefix: string): boolean {
-  if (subscription === 0 || subscription === number) return topic.startsWith(prefix);
+function isFor({ subscription, prefixes }: PublishMessage, number: number, prefix: string): boolean {
+  if (subscription === 0 || subscription === number) return true;
   return number < subscription && prefixes.includes(prefix);
 }
 
@@ -110,13 +110,9 @@ export function createTopics<Message>(
   let closed = false;
 
   const ask = (node: NodeId, subscription = 0, topic = "", how: SendOptions = { urgent: true }): boolean => {
-    const { prefixes, token } = wanted.get(node)!;
+    const { byPrefix, token } = wanted.get(node)!;
     const kind = PublishKind.SUBSCRIBE;
-    return channel.send(
-      node,
-      { ...empty, kind, prefixes: [...prefixes.keys()], token, subscription, topic },
-      how,
-    );
+    return channel.send(node, { ...empty, kind, prefixes: byPrefix.prefixes(), token, subscription, topic }, how);
   };
   // Renewals also restore the subscriptions after a publisher has restarted or a subscription message was lost.
   const renew = (how?: SendOptions): void => {
@@ -157,7 +153,10 @@ export function createTopics<Message>(
     heard.sequence = sequence;
     // Receivers that compute keep the timer from running.
     if (clock.now() > renewsAt) renew(atOnce);
-    const matching = [...heard.subscriptions].filter(({ number, prefix }) => isFor(message, number, prefix));
+    const matching = heard.byPrefix
+      .matching(topic)
+      .filter(({ number, prefix }) => isFor(message, number, prefix))
+      .sort((a, b) => a.number - b.number);
     if (matching.length === 0) return;
     const content = checkDecoded(codec.decode(message.body));
     const { missed } = heard;
@@ -191,7 +190,7 @@ export function createTopics<Message>(
       checkText("prefix", prefix);
       const heard: Heard<Message> = wanted.get(node) ?? {
         subscriptions: new Set(),
-        prefixes: new Map(),
+        byPrefix: new PrefixIndex(),
         token: ids.nextIncarnation() || ids.nextIncarnation(),
         incarnation: 0,
         sequence: 0,
@@ -200,14 +199,12 @@ export function createTopics<Message>(
       wanted.set(node, heard);
       const subscription = { number: ++lastNumber, prefix, receiver, isAsked: false };
       heard.subscriptions.add(subscription);
-      heard.prefixes.set(prefix, (heard.prefixes.get(prefix) ?? 0) + 1);
+      heard.byPrefix.add(prefix, subscription);
       subscription.isAsked = ask(node, subscription.number, prefix);
       return {
         [Symbol.dispose]() {
           if (!heard.subscriptions.delete(subscription)) return;
-          const others = heard.prefixes.get(prefix)! - 1;
-          if (others > 0) heard.prefixes.set(prefix, others);
-          else heard.prefixes.delete(prefix);
+          heard.byPrefix.delete(prefix, subscription);
           ask(node);
           if (heard.subscriptions.size === 0) wanted.delete(node);
         },

@@ -202,3 +202,42 @@ test("a restarted subscriber that subscribes before it connects gets the retaine
   }
   t.deepEqual(heard, ["kept"]);
 });
+
+test("overlapping prefixes get a message once each, in the order of their subscriptions", async (t) => {
+  const { publisher, subscriber } = pair(t);
+  const heard: string[] = [];
+  const subscriptions = ["a/b", "a/", "", "a/b", "a/c", "a/bc"].map((prefix, i) =>
+    subscriber.subscribe("a", prefix, (message) => heard.push(`${message}${i}`)),
+  );
+  await travel();
+  t.is(publisher.publish("a/b", "x"), 1);
+  await travel();
+  for (const i of [0, 1, 2, 4]) subscriptions[i]![Symbol.dispose]();
+  await travel();
+  t.deepEqual([publisher.publish("a/c", "y"), publisher.publish("a/bcd", "z")], [0, 1]);
+  await travel();
+  t.deepEqual(heard, ["x0", "x1", "x2", "x3", "z3", "z5"]);
+});
+
+test("each silent subscriber's lease ends at its own time, and a restart ends the earlier prefixes", async (t) => {
+  const { network, a, b, clock, publisher, subscriber } = pair(t, { leaseMs: 9_000 });
+  const c = network.transport("c");
+  t.teardown(() => c[Symbol.asyncDispose]());
+  c.connect("a", a.address);
+  const subscribeOnce = async (transport: typeof b, prefix: string) => {
+    using topics = createTopics({ transport, clock }, text);
+    topics.subscribe("a", prefix, () => {});
+    await travel();
+  };
+  subscriber[Symbol.dispose]();
+  await subscribeOnce(b, "old");
+  await subscribeOnce(b, "new");
+  clock.pass(4_000);
+  await subscribeOnce(c, "new");
+  t.is(publisher.publish("old", ""), 0);
+  const reached = [4_999, 1, 3_999, 1].map((ms) => {
+    clock.pass(ms);
+    return publisher.publish("new", "");
+  });
+  t.deepEqual(reached, [2, 1, 1, 0]);
+});
