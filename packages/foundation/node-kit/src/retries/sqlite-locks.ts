@@ -3,7 +3,7 @@ import { sleep } from "../time/time-limits.ts";
 
 /** A connection of `node:sqlite` or `better-sqlite3`. */
 export interface SqliteConnection {
-  prepare(sql: string): { all(): unknown[] };
+  prepare(sql: string): { all(): unknown[]; [Symbol.dispose]?(): void };
 }
 
 const pauseMsMax = 25;
@@ -13,14 +13,24 @@ export function isSqliteLocked(error: unknown): boolean {
   return /database is locked/.test((error as Error | undefined)?.message ?? "");
 }
 
+/** Frees the statement at once where the driver can, because each one that awaits garbage collection slows SQLite down. */
+function runOnce(connection: SqliteConnection, sql: string): unknown[] {
+  const statement = connection.prepare(sql);
+  try {
+    return statement.all();
+  } finally {
+    statement[Symbol.dispose]?.();
+  }
+}
+
 function busyTimeoutOf(connection: SqliteConnection): number {
   // The row may be an array, and the value a bigint.
-  return Number(Object.values(connection.prepare("PRAGMA busy_timeout").all()[0] as object)[0]);
+  return Number(Object.values(runOnce(connection, "PRAGMA busy_timeout")[0] as object)[0]);
 }
 
 function setBusyTimeout(connection: SqliteConnection, ms: number): void {
   // better-sqlite3 refuses `exec` while the application iterates over rows.
-  connection.prepare(`PRAGMA busy_timeout = ${ms}`).all();
+  runOnce(connection, `PRAGMA busy_timeout = ${ms}`);
 }
 
 /**

@@ -27,6 +27,16 @@ export interface SqliteStatement {
   run(...values: Untyped[]): { readonly changes: number | bigint };
   setReadBigInts(isOn: boolean): void;
   setReturnArrays(isOn: boolean): void;
+  /** Without it, only garbage collection frees the statement. */
+  [Symbol.dispose]?(): void;
+}
+
+/**
+ * Returns what frees a statement, for `using`. SQLite visits all statements of a connection at each change of a setting, and
+ * garbage collection would let thousands pile up.
+ */
+export function freeing(statement: SqliteStatement): Disposable {
+  return { [Symbol.dispose]: () => statement[Symbol.dispose]?.() };
 }
 
 /** Quotes an identifier for SQL. */
@@ -89,6 +99,14 @@ export class Connection {
     return this.rows(text, ...values)[0]?.[0];
   }
 
+  /** Like `rows`, but frees the statement. */
+  rowsOnce(text: string, hasBigInts: boolean, ...values: readonly unknown[]): Untyped[][] {
+    const statement = this.prepare(text, hasBigInts);
+    using _ = freeing(statement);
+    return statement.all(...values);
+  }
+
+  /** The caller frees the statement. */
   prepare(text: string, hasBigInts = true): SqliteStatement {
     const statement = this.database.prepare(text);
     statement.setReadBigInts(hasBigInts);

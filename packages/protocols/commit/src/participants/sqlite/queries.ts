@@ -1,12 +1,13 @@
 // Runs a user's query, unless SQLite would silently do something else than the query says.
 import { OptionError } from "@coterie/options";
 import { isBlank } from "../query.ts";
-import type { Connection } from "./connection.ts";
+import { type Connection, freeing } from "./connection.ts";
 import { tokensOf } from "./tokens.ts";
 
 /** Returns the query's rows. Throws `OptionError`, or the error of SQLite. */
 export function runQuery(connection: Connection, text: string, values: unknown): unknown[] {
   const statement = connection.database.prepare(text);
+  using _ = freeing(statement);
   if (!isBlank(text.slice(statement.sourceSQL?.length ?? text.length)))
     throw new OptionError("SQLite runs one statement per query. Send each one separately.");
   const tokens = tokensOf(text);

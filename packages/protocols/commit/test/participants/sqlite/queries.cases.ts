@@ -106,3 +106,29 @@ test("a field that the query does not use is left to the database's options", as
   const { participant } = await start("b", "shop", connect({ allowUnknownNamedParameters: true }));
   t.like(await participant.perform(id(2), operation), { rows: [{ a: 1 }] });
 });
+
+test("prepared transactions leave no statements for the garbage collector", async (t) => {
+  const { database, participant, query, rows } = await open(
+    t,
+    "CREATE TABLE x (id INTEGER PRIMARY KEY AUTOINCREMENT); CREATE TABLE y (id TEXT PRIMARY KEY, n UNIQUE) WITHOUT ROWID",
+  );
+  const transact = async (serial: number): Promise<void> => {
+    await query(serial, "INSERT INTO x VALUES (NULL)");
+    await query(serial, "REPLACE INTO y VALUES ('a', ?)", [serial]);
+    await t.throwsAsync(query(serial, "SELECT ?"), { code: "COTERIE_OPTION" });
+    await participant.prepare(id(serial), []);
+    await participant.commit(id(serial));
+  };
+  // The first transactions prepare the statements that are kept.
+  for (const serial of [1, 2]) await transact(serial);
+  const unfreed = new Set<{ readonly text: string }>();
+  const prepare = database.prepare.bind(database);
+  database.prepare = (text) => {
+    const [statement, entry] = [prepare(text), { text }];
+    unfreed.add(entry);
+    return Object.assign(statement, { [Symbol.dispose]: () => unfreed.delete(entry) });
+  };
+  await transact(3);
+  t.deepEqual([...unfreed], []);
+  t.deepEqual(rows("SELECT count(*), n FROM x, y"), [[3, 3]]);
+});

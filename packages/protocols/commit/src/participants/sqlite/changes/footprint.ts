@@ -24,7 +24,7 @@ export function footprintsOf(connection: Connection, texts: readonly string[]): 
     "SELECT rootpage, tbl_name FROM main.sqlite_schema WHERE type IN ('table', 'index')",
   );
   const owners = new Map(objects as [number, string][]);
-  const explain = (text: string) => connection.prepare(`EXPLAIN ${text}`, false).all();
+  const explain = (text: string) => connection.rowsOnce(`EXPLAIN ${text}`, false);
   // EXPLAIN names a virtual table only by its address. A function such as `json_each` is not in the schema.
   const virtuals = new Map<string, string[]>();
   const virtualAt = (address: string): string[] =>

@@ -1,6 +1,6 @@
 // Writes recorded changes. They include the effects of triggers and foreign keys, so neither runs again.
 import { getOrCreate } from "../../../core/maps.ts";
-import { type Connection, folded, quoted, type SqliteStatement } from "../connection.ts";
+import { type Connection, folded, freeing, quoted, type SqliteStatement } from "../connection.ts";
 import { bind, type Cell, cellOf, cellValue } from "./cells.ts";
 import { type SequenceChange, withSequences } from "./sequences.ts";
 import { hasKey, rowOf, type Table, tableOf } from "./tables.ts";
@@ -53,10 +53,10 @@ export function replay(connection: Connection, { tables, sequences }: Changes): 
       const table = tableOf(connection, changes.name);
       if (table === undefined) throw new Error(`The table ${changes.name} was dropped or renamed.`);
       const isMigrated = table.definition !== changes.definition;
-      const write = (): void => new TableWriter(connection, table, changes).write();
+      using writer = new TableWriter(connection, table, changes);
       // The transaction has passed the table's checks, and one that reads the clock could fail now.
       withSetting(connection, "ignore_check_constraints", !isMigrated, () =>
-        withoutTriggers(connection, table, isMigrated, write),
+        withoutTriggers(connection, table, isMigrated, () => writer.write()),
       );
     }
   });
@@ -87,7 +87,7 @@ const given = (cells: Cells): Cell[] => cells.filter((cell) => cell !== undefine
 const shapeOf = (cells: Cells): string => cells.map((cell) => (cell === undefined ? "-" : "+")).join("");
 
 /** Finds columns by name and rows by key, so a migration that keeps both does no harm. */
-class TableWriter {
+class TableWriter implements Disposable {
   readonly #connection: Connection;
   readonly #table: Table;
   readonly #changes: TableChanges;
@@ -112,6 +112,10 @@ class TableWriter {
 
   #statement(shape: string, text: () => string): SqliteStatement {
     return getOrCreate(this.#statements, shape, () => this.#connection.prepare(text()));
+  }
+
+  [Symbol.dispose](): void {
+    for (const statement of this.#statements.values()) statement[Symbol.dispose]?.();
   }
 
   #namesOf(cells: Cells): string[] {

@@ -13,7 +13,7 @@ export function readSequences(connection: Connection, home = "main"): Sequences 
     return undefined;
   const sequences = new Map<string, Cell[]>();
   const text = `SELECT name, ${cellOf("seq")} AS seq FROM ${quoted(home)}.sqlite_sequence`;
-  for (const [name, value] of connection.prepare(text).all())
+  for (const [name, value] of connection.rowsOnce(text, true))
     getOrCreate(sequences, String(name), () => []).push(value);
   return sequences;
 }

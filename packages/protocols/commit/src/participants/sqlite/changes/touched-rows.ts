@@ -1,5 +1,5 @@
 import { OptionError } from "@coterie/options";
-import { type Connection, quoted } from "../connection.ts";
+import { type Connection, freeing, quoted } from "../connection.ts";
 import { areSame, bind, type Cell, idOf, isSame } from "./cells.ts";
 import type { RowChange, TableChanges } from "./replay.ts";
 import { hasKey, rowOf, type Table } from "./tables.ts";
@@ -97,14 +97,14 @@ export class TouchedRows {
     };
     const select = `SELECT ${rowOf(table)} FROM ${table.sql} WHERE`;
     const keyColumns = table.key.map((i) => table.columns[i]!);
-    if (this.#rowids.size > 0)
-      this.#connection
-        .prepare(`${select} ${table.rowid ?? quoted(keyColumns[0]!)} IN (SELECT value FROM json_each(?))`)
-        .all(`[${[...this.#rowids]}]`)
-        .forEach(add);
+    if (this.#rowids.size > 0) {
+      const byRowid = `${select} ${table.rowid ?? quoted(keyColumns[0]!)} IN (SELECT value FROM json_each(?))`;
+      this.#connection.rowsOnce(byRowid, true, `[${[...this.#rowids]}]`).forEach(add);
+    }
     const left = [...this.#keys].filter(([id]) => !found.has(id));
     if (left.length === 0) return rows;
     const byKey = this.#connection.prepare(`${select} ${hasKey(table, keyColumns)}`);
+    using _ = freeing(byKey);
     for (const [, key] of left) byKey.all(...key.flatMap(bind)).forEach(add);
     return rows;
   }
@@ -118,7 +118,7 @@ export class TouchedRows {
     const others = `SELECT count(*) FROM pragma_index_list(?, 'main') WHERE "unique" AND origin <> 'pk'`;
     if (this.#connection.value(others, name) === 0) return undefined;
     const count = (where: string): number =>
-      this.#connection.prepare(`SELECT count(*) FROM ${sql} ${where}`, false).all()[0][0];
+      this.#connection.rowsOnce(`SELECT count(*) FROM ${sql} ${where}`, false)[0]![0];
     if (key.length === 0 || this.#connection.value("PRAGMA encoding") !== "UTF-8")
       return count("") - touched.size;
     if (!rowid) return undefined;
