@@ -58,6 +58,8 @@ test("stable events stay stable when members join and leave", async (t) => {
         const stable = tracker.stable();
         t.true(stable.descends(last));
         for (const member of tracker.members) t.true(tracker.seenBy(member).descends(stable));
+        const seen = tracker.members.map((member) => tracker.seenBy(member));
+        if (seen.length > 0) t.is(compare(stable, meetOfAll(seen)), "equal");
         last = stable;
       }
     }),
@@ -130,4 +132,14 @@ test("the stable events follow the definition while members join, join again and
       t.is(compare(tracker.stable(), meetOfAll([...seen.values()])), "equal");
     }),
   );
+});
+
+test("an event becomes stable after the only member that knew it and another member have left", (t) => {
+  const tracker = createStabilityTracker(members);
+  tracker.observe("a", versionVector({ a: 5 }));
+  t.false(tracker.isStable("a", 1));
+  tracker.leave("a");
+  tracker.leave("b");
+  tracker.observe("c", versionVector({ a: 5 }));
+  t.true(tracker.isStable("a", 5));
 });

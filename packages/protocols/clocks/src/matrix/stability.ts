@@ -3,7 +3,6 @@ import { assertReplicaId, type ReplicaId, show } from "../replica.ts";
 import { cellsOf } from "../vector/cells.ts";
 import {
   type MutableVersionVector,
-  mutableVersionVector,
   type ReadonlyVersionVector,
   snapshotOf,
   type VersionVector,
@@ -56,6 +55,7 @@ class Tracker implements StabilityTracker {
   readonly #stable: MutableVersionVector;
   /**
    * For each replica, the number of members that have seen only its stable events, and therefore hold back the stable entry.
+   * A number that is missing or too low only causes an earlier recount.
    */
   readonly #holders = new Map<ReplicaId, number>();
   /** Replicas whose stable entry may have advanced. */
@@ -74,29 +74,35 @@ class Tracker implements StabilityTracker {
 
   join(member: ReplicaId, seen: ReadonlyVersionVector = versionVector()): void {
     assertReplicaId(member);
+    cellsOf(seen);
     // Determine the stable events before adding the member, because the new member would otherwise reduce them.
     this.#updateStable();
-    const known = this.#seen.get(member) ?? mutableVersionVector(this.#stable);
-    known.merge(seen);
-    this.#seen.set(member, known);
-    this.#recountAll();
+    if (!this.#seen.has(member)) this.#seen.set(member, this.#stable.snapshot().toMutable());
+    this.observe(member, seen);
   }
 
   leave(member: ReplicaId): boolean {
     if (!this.#seen.delete(member)) return false;
-    this.#recountAll();
+    this.#holders.clear();
+    // A replica that any member lacks has no stable events, so one member's ids are enough.
+    const [remaining] = this.#seen.values();
+    for (const id of remaining?.ids ?? []) this.#stale.add(id);
     return true;
   }
 
   observe(member: ReplicaId, vector: ReadonlyVersionVector): void {
     const known = this.#require(member);
     cellsOf(vector);
+    let hasNewIds = false;
     for (const { id, counter } of vector) {
       const before = known.get(id);
       if (counter <= before) continue;
       if (before <= this.#stable.get(id)) this.#removeHolder(id);
-      known.observe(id, counter);
+      if (before > 0) known.observe(id, counter);
+      else hasNewIds = true;
     }
+    // Inserting the ids one by one would copy the vector for each.
+    if (hasNewIds) known.merge(vector);
   }
 
   seenBy(member: ReplicaId): VersionVector {
@@ -124,10 +130,6 @@ class Tracker implements StabilityTracker {
     const holders = this.#holders.get(id) ?? 1;
     if (holders > 1) this.#holders.set(id, holders - 1);
     else this.#stale.add(id);
-  }
-
-  #recountAll(): void {
-    for (const vector of this.#seen.values()) for (const id of vector.ids) this.#stale.add(id);
   }
 
   #updateStable(): void {
