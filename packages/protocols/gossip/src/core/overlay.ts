@@ -14,15 +14,15 @@ export function ringNeighbours(members: readonly NodeId[], self: NodeId, rings =
     const own = order(self);
     let next: NodeId | undefined;
     let previous: NodeId | undefined;
+    let toNext = Number.POSITIVE_INFINITY;
+    let fromPrevious = Number.POSITIVE_INFINITY;
     for (const id of members) {
       if (id === self) continue;
-      if (next === undefined || clockwise(own, self, order(id), id) < clockwise(own, self, order(next), next))
-        next = id;
-      if (
-        previous === undefined ||
-        clockwise(order(id), id, own, self) < clockwise(order(previous), previous, own, self)
-      )
-        previous = id;
+      const position = order(id);
+      const ahead = clockwise(own, self, position, id);
+      const behind = clockwise(position, id, own, self);
+      if (ahead < toNext) [next, toNext] = [id, ahead];
+      if (behind < fromPrevious) [previous, fromPrevious] = [id, behind];
     }
     if (next !== undefined) neighbours.add(next);
     if (previous !== undefined) neighbours.add(previous);

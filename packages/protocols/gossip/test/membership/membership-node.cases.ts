@@ -326,3 +326,15 @@ test("an answer function may reuse its buffer", async (t) => {
   const ask = (n) => Array.fromAsync(a.query("q", Uint8Array.of(n)), ({ payload }) => payload[0]);
   t.deepEqual((await hosts.finish(Promise.all([ask(1), ask(2)]))).flat(), [1, 1, 2, 2]);
 });
+
+test("metadata is decoded once for each change, and a caller cannot change it for others", async (t) => {
+  const { clock, a, b } = await pair({});
+  for (const zone of ["north", "south"]) {
+    b.update({ zone });
+    await clock.pass(3_000);
+    const { metadata } = a.member("b");
+    t.deepEqual(metadata, { zone });
+    t.is(a.alive()[1].metadata, metadata);
+    t.true(Object.isFrozen(metadata));
+  }
+});
