@@ -15,6 +15,7 @@ import { nearUndici } from "./contenders/undici.ts";
 import { nearZeromq } from "./contenders/zeromq.ts";
 import { type FarProcess, startFar } from "./far-process.ts";
 import { lanes } from "./lanes.ts";
+import { topics } from "./topics.ts";
 
 export const peers: Readonly<Record<string, string>> = { "@grpc/grpc-js": "1.14.7", undici: "8.14.1" };
 
@@ -192,7 +193,7 @@ async function withSecret(
   });
 }
 
-const partNames = ["memory", "throughput", "rpc", "secret", "lanes", "link"];
+const partNames = ["memory", "throughput", "rpc", "secret", "lanes", "link", "topics"];
 
 /** Runs all parts, or those that are named. */
 export async function run(bench: Bench): Promise<void> {
@@ -223,5 +224,6 @@ export async function run(bench: Bench): Promise<void> {
   if (asked("secret")) await withSecret(bench, far, ends);
   if (asked("lanes")) await lanes(bench, ends.coterie, "loopback", 1_024);
   if (asked("link")) await link(bench, far);
+  if (asked("topics")) await topics(bench);
   for (const end of Object.values(ends) as (NearEnd | undefined)[]) await end?.close();
 }

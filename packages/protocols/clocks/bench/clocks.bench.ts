@@ -9,6 +9,7 @@ import {
   versionVector,
   versionVectorBytesMax,
 } from "@coterie/clocks";
+import { groups } from "./groups.ts";
 
 export const peers: Readonly<Record<string, string>> = { vectorclock: "0.0.0" };
 
@@ -29,8 +30,9 @@ const mask = variety - 1;
 const roundMs = 20;
 const rounds = 21;
 
-/** `--summary` measures only the operations on vectors of 10 entries. */
+/** `--summary` measures only the operations on vectors of 10 entries, and `groups` only stability and matrices. */
 export async function run(bench: Bench): Promise<void> {
+  if (bench.args.includes("groups")) return groups(bench);
   const module = await bench.peer<VectorclockModule & { default?: VectorclockModule }>("vectorclock");
   const vectorclock = module?.default ?? module;
   const report = async (name: string, size: number, ours: Loop, theirs: Loop): Promise<void> => {
@@ -57,6 +59,7 @@ export async function run(bench: Bench): Promise<void> {
       peers: { vectorclock: Buffer.byteLength(JSON.stringify(sample.plain[0])) },
     });
   }
+  await groups(bench);
 }
 
 /** Runs an operation n times. */

@@ -2,6 +2,7 @@ import type { Bench } from "@coterie/bench";
 import { awayMs, blockedMs } from "./blocked.ts";
 import { type Form, openCluster } from "./cluster.ts";
 import { load } from "./load.ts";
+import { compareSqlite } from "./sqlite.ts";
 import { compareTwoServers } from "./two-servers.ts";
 
 export const peers: Readonly<Record<string, string>> = {};
@@ -63,9 +64,13 @@ async function measure(bench: Bench, name: string, form: Form, participants: num
   }
 }
 
-/** Measures each protocol's cost, how long a failed coordinator blocks, and two PostgreSQL servers. `--summary` measures only the servers. */
+/**
+ * Measures each protocol's cost, how long a failed coordinator blocks, SQLite, and two PostgreSQL servers. `--summary` measures
+ * only the servers, and `sqlite` only SQLite.
+ */
 export async function run(bench: Bench): Promise<void> {
   if (bench.args.includes("--summary")) return compareTwoServers(bench, [1, 16], ["everywhere"]);
+  if (bench.args.includes("sqlite")) return compareSqlite(bench);
   const short = bench.args.includes("short");
   for (const [name, form] of Object.entries(forms)) {
     const ours = await blockedMs(form);
@@ -74,5 +79,6 @@ export async function run(bench: Bench): Promise<void> {
   }
   for (const participants of short ? [2] : [2, 4, 8])
     for (const [name, form] of Object.entries(forms)) await measure(bench, name, form, participants);
+  await compareSqlite(bench);
   await compareTwoServers(bench, [1, 16, 64], ["everywhere", "decided"]);
 }

@@ -7,6 +7,7 @@ import { idle } from "./idle.ts";
 import { join } from "./join.ts";
 import { lifeguard } from "./lifeguard.ts";
 import { memberlist } from "./memberlist/compare.ts";
+import { peerLists } from "./peer-lists.ts";
 import { scale } from "./scale.ts";
 
 export const peers: Readonly<Record<string, string>> = {};
@@ -21,6 +22,7 @@ const parts: Readonly<Record<string, (bench: Bench) => Promise<void> | void>> = 
   join,
   lifeguard,
   memberlist,
+  "peer-lists": peerLists,
   scale,
 };
 
