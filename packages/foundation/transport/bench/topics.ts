@@ -26,21 +26,22 @@ async function measure(bench: Bench, count: number): Promise<void> {
     await turn();
   }
   while (publisher.publish(names.at(-1)!, 0) === 0) await turn();
-  for (underWay++; underWay > 0; ) await turn();
+  for (underWay++; underWay > 0;) await turn();
   const codec = jsonCodec<[string, number]>();
   using channel = a.open("plain", codec);
   b.open("plain", codec).receive((_from, [name]) => receivers.get(name)?.());
 
-  const microsEach = (send: (name: string, value: number) => number | boolean) => async (): Promise<number> => {
-    const before = process.cpuUsage();
-    for (let i = 1; i <= batches * batchSize; i++) {
-      if (!send(names[i % count]!, i)) throw new Error("A message was dropped.");
-      underWay++;
-      if (i % batchSize === 0) while (underWay > 0) await turn();
-    }
-    const { user, system } = process.cpuUsage(before);
-    return (user + system) / (batches * batchSize);
-  };
+  const microsEach =
+    (send: (name: string, value: number) => number | boolean) => async (): Promise<number> => {
+      const before = process.cpuUsage();
+      for (let i = 1; i <= batches * batchSize; i++) {
+        if (!send(names[i % count]!, i)) throw new Error("A message was dropped.");
+        underWay++;
+        if (i % batchSize === 0) while (underWay > 0) await turn();
+      }
+      const { user, system } = process.cpuUsage(before);
+      return (user + system) / (batches * batchSize);
+    };
   await bench.compare({
     case: `publish and receive, ${count} subscriptions`,
     unit: "µs",

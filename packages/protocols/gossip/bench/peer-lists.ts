@@ -1,4 +1,7 @@
 // The functions that a protocol calls for each packet. The baseline has the members in an array.
+import { mkdtempDisposable } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { type Bench, opsPerSecond } from "@coterie/bench";
 import { createHost } from "@coterie/host";
 import { createMembership, type GossipMembership, ringNeighbours } from "../src/index.ts";
@@ -6,11 +9,14 @@ import { createMembership, type GossipMembership, ringNeighbours } from "../src/
 const size = 50;
 
 export async function peerLists(bench: Bench): Promise<void> {
+  await using folder = await mkdtempDisposable(join(tmpdir(), "gossip-bench-"));
   await using cluster = new AsyncDisposableStack();
   const members: GossipMembership[] = [];
   const metadata = { zone: "north", role: "web" };
   for (let i = 0; i < size; i++) {
-    const host = cluster.use(await createHost({ id: `n${i}`, listen: "tcp://127.0.0.1:*", directory: false }));
+    const host = cluster.use(
+      await createHost({ id: `n${i}`, listen: "tcp://127.0.0.1:*", directory: join(folder.path, `n${i}`) }),
+    );
     const seeds = members.slice(0, 1).map(({ self }) => self.address);
     members.push(cluster.use(createMembership(host, { seeds, metadata })));
   }

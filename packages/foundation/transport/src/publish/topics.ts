@@ -112,7 +112,11 @@ export function createTopics<Message>(
   const ask = (node: NodeId, subscription = 0, topic = "", how: SendOptions = { urgent: true }): boolean => {
     const { byPrefix, token } = wanted.get(node)!;
     const kind = PublishKind.SUBSCRIBE;
-    return channel.send(node, { ...empty, kind, prefixes: byPrefix.prefixes(), token, subscription, topic }, how);
+    return channel.send(
+      node,
+      { ...empty, kind, prefixes: byPrefix.prefixes(), token, subscription, topic },
+      how,
+    );
   };
   // Renewals also restore the subscriptions after a publisher has restarted or a subscription message was lost.
   const renew = (how?: SendOptions): void => {
