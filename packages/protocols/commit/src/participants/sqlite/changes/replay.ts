@@ -1,6 +1,6 @@
 // Writes recorded changes. They include the effects of triggers and foreign keys, so neither runs again.
 import { getOrCreate } from "../../../core/maps.ts";
-import { type Connection, folded, freeing, quoted, type SqliteStatement } from "../connection.ts";
+import { type Connection, folded, quoted, type SqliteStatement } from "../connection.ts";
 import { bind, type Cell, cellOf, cellValue } from "./cells.ts";
 import { type SequenceChange, withSequences } from "./sequences.ts";
 import { hasKey, rowOf, type Table, tableOf } from "./tables.ts";
