@@ -92,9 +92,11 @@ class Tracker implements StabilityTracker {
 
   observe(member: ReplicaId, vector: ReadonlyVersionVector): void {
     const known = this.#require(member);
-    cellsOf(vector);
+    const { roster, counters } = cellsOf(vector);
     let hasNewIds = false;
-    for (const { id, counter } of vector) {
+    for (let slot = 0; slot < counters.length; slot++) {
+      const id = roster.ids[slot]!;
+      const counter = counters[slot]!;
       const before = known.get(id);
       if (counter <= before) continue;
       if (before <= this.#stable.get(id)) this.#removeHolder(id);
