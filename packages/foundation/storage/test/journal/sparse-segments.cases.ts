@@ -93,18 +93,20 @@ test("segments are sparse only under large writes, with plenty of room, in a jou
   t.false(await hasSparse((_, { room }) => room.makeRoom()));
 });
 
-test("the replacement of a sparse segment never hits one with records, whenever its timer fires [slow]", async (t) => {
-  for (let turns = 0; turns < 40; turns += 3) {
-    const { disk } = pagedDisk();
-    const { append, clock, journal } = await opened(disk);
-    await append(16);
-    const appended = append(2);
-    for (let turn = 0; turn < turns; turn++) await null;
-    for (const alarm of [...clock.alarms]) if (clock.alarms.delete(alarm)) alarm.act();
-    await appended;
-    await journal[Symbol.asyncDispose]();
-    t.deepEqual((await opened(disk)).numbers, upTo(18));
-  }
+test("segments get zeros if the reserve does not fit", async (t) => {
+  const scene = pagedDisk();
+  const writer = await opened(scene.disk);
+  await writer.append(4);
+  await idle();
+  const { freeBytes } = scene.disk;
+  scene.disk.freeBytes = () => {
+    scene.bytesMax = scene.usedBytes() + 1.5 * segmentBytes;
+    return freeBytes();
+  };
+  await writer.append(12);
+  await writer.journal[Symbol.asyncDispose]();
+  t.true(scene.bytesMax < Infinity);
+  t.deepEqual([scene.sparseSegments, (await scene.disk.list("j")).includes("reserve")], [0, false]);
 });
 
 for (const [kind, open] of Object.entries(openers)) {
@@ -114,36 +116,57 @@ for (const [kind, open] of Object.entries(openers)) {
     await writer.append(21);
     await idle();
     scene.bytesMax = scene.usedBytes() + 100_000;
-    const appended = writer.append(8);
+    const appended = writer.append(12);
     await writer.clock.pass(3_000);
-    t.deepEqual([writer.acknowledged, writer.room.isFull], [21, true]);
+    t.true(writer.acknowledged < 33 && writer.room.isFull);
     scene.bytesMax = Infinity;
     await writer.clock.until(appended);
     await writer.journal[Symbol.asyncDispose]();
-    t.deepEqual((await opened(scene.disk, open)).numbers, upTo(29));
+    t.deepEqual((await opened(scene.disk, open)).numbers, upTo(33));
   });
 
-  test(`${kind} has space to give up soon after its large writes end`, async (t) => {
+  test(`${kind} has space to give up if the disk fills during large writes`, async (t) => {
     const scene = pagedDisk();
     const writer = await opened(scene.disk, open);
     await writer.append(21);
-    await writer.clock.pass(1_000);
+    await idle();
     t.true(scene.sparseSegments > 1);
     scene.bytesMax = scene.usedBytes();
-    await writer.clock.until(writer.append(3));
+    const appended = writer.append(6);
+    await writer.clock.pass(3_000);
+    t.is(writer.acknowledged, 27);
+    await appended;
     await writer.journal[Symbol.asyncDispose]();
-    t.deepEqual((await opened(scene.disk, open)).numbers, upTo(24));
+    t.deepEqual((await opened(scene.disk, open)).numbers, upTo(27));
+  });
+
+  test(`${kind} with a torn write in a sparse segment restarts on a full disk, and goes on`, async (t) => {
+    const scene = pagedDisk();
+    const before = await opened(scene.disk, open);
+    await before.append(21);
+    await before.journal[Symbol.asyncDispose]();
+    const last = (await scene.disk.list("j")).filter((name) => name.endsWith(".journal")).at(-2);
+    await using file = await scene.disk.open(`j/${last}`);
+    await file.write(2 * largeBytes, [Uint8Array.of(1)]);
+    scene.bytesMax = scene.usedBytes();
+    const writer = await opened(scene.disk, open);
+    t.deepEqual(writer.numbers, upTo(21));
+    const appended = writer.append(4);
+    await writer.clock.pass(3_000);
+    t.is(writer.acknowledged, 25);
+    await appended;
   });
 
   test(`${kind} with sparse segments survives a power failure at any operation [slow]`, async (t) => {
     for (let after = 0, hasCrashed = true; hasCrashed; after++) {
       const scene = pagedDisk(new CrashDisk(chance(after)));
       const writer = await opened(scene.disk, open, { writesMax: 1 + (after % 2) });
-      await writer.append(16);
+      // The reserve and the first sparse segment follow.
+      await writer.append(12);
       scene.disk.faults = { crashAt: scene.disk.operations + after };
       await writer.append(2).catch(() => {});
       await writer.clock.pass(1_000);
-      await writer.append(3).catch(() => {});
+      await writer.append(4).catch(() => {});
       hasCrashed = scene.disk.crashed;
       if (!hasCrashed) t.true(after > 40 && scene.sparseSegments > 1);
       const { numbers } = await opened(scene.disk.restart(), open);

@@ -31,6 +31,8 @@ const suffix = ".journal";
 const segmentPattern = /^\d{16}\.journal$/;
 /** The name of a segment that is not complete yet. */
 const draftName = "next.draft";
+/** The name of a file that only takes up space, in place of the zeros of sparse segments. */
+export const reserveName = "reserve";
 /** Zeros are written in several steps, so that the syncs of records need not wait for all of them. */
 const fillBytes = 512 * 1024;
 
@@ -76,16 +78,17 @@ export async function createSegment(
   return { path, base: header.base, bytes: header.bytes };
 }
 
-async function writeZeros(file: DiskFile, bytes: number): Promise<void> {
+export async function writeZeros(file: DiskFile, bytes: number): Promise<void> {
   const zeros = new Uint8Array(Math.min(fillBytes, bytes));
   for (let at = 0; at < bytes; at += zeros.length) await file.write(at, [zeros.subarray(0, bytes - at)]);
 }
 
-/** Returns the journal's segments, oldest first, and removes an incomplete one. */
+/** Returns the journal's segments, oldest first, and removes an incomplete one and the reserve, whose space recovery may need. */
 export async function findSegments(disk: Disk, folder: string, identity: string): Promise<Segment[]> {
   await disk.createFolder(folder);
   const names = await disk.list(folder);
-  if (names.includes(draftName)) await disk.remove(inside(folder, draftName));
+  for (const name of [draftName, reserveName])
+    if (names.includes(name)) await disk.remove(inside(folder, name));
   // A segment that was created just before the last crash may not have a durable name yet.
   await disk.syncFolder(folder);
   const segments: Segment[] = [];

@@ -18,8 +18,6 @@ import { SparsePolicy } from "./sparse-policy.ts";
 const verifyBytes = 256 * 1024;
 /** If the disk has no room for a whole segment, the segment's size is a multiple of this. */
 const smallBytes = 128 * 1024;
-/** A sparse segment that is not needed within this time is replaced by one that reserves its space. */
-const sparseMs = 1_000;
 
 /** The segments of an open journal. Reads them, creates the next segment ahead of time and removes old segments. */
 export class Segments {
@@ -39,8 +37,6 @@ export class Segments {
   readonly #patience: AbortController = new AbortController();
   readonly #stopListening: Cancel | undefined;
   readonly #sparse: SparsePolicy;
-  /** Cancels the replacement of a prepared segment that is sparse. */
-  #cancelReplacement: Cancel | undefined;
 
   constructor(
     disk: Disk,
@@ -122,33 +118,12 @@ export class Segments {
   /** Starts creating the next segment, unless that has already begun. `advance` reports any failure. */
   prepare(): void {
     if (this.#preparing) return;
-    if (this.#sparse.isWanted) this.#prepareSparse();
-    else this.#setPreparing(this.#make());
-  }
-
-  #setPreparing(preparing: Promise<Segment>): void {
-    this.#preparing = preparing;
-    preparing.catch((error: unknown) => {
+    this.#preparing = this.#sparse.isWanted
+      ? this.#sparse.secureRoom().then((isSparse) => this.#make(this.#settings.segmentBytes, isSparse))
+      : this.#make();
+    this.#preparing.catch((error: unknown) => {
       this.#lacksNext = isDiskFull(error);
       if (this.#lacksNext) this.#settings.room?.makeRoom();
-    });
-  }
-
-  /**
-   * If the large writes end, the segment is made again with zeros. The journal then has space to give up on a full disk, which
-   * lets it go on writing to a current segment that is sparse.
-   */
-  #prepareSparse(): void {
-    const { clock, segmentBytes } = this.#settings;
-    const hasRoom = this.#sparse.hasPlentyOfRoom();
-    const preparing = hasRoom.then((isSparse) => this.#make(segmentBytes, isSparse));
-    this.#setPreparing(preparing);
-    if (this.#patience.signal.aborted) return;
-    this.#cancelReplacement?.();
-    this.#cancelReplacement = clock!.wake(clock!.now() + sparseMs, () => {
-      // Once `advance` has the segment, records may be in it.
-      if (this.#preparing !== preparing || this.#isAdvancing || this.#lacksNext) return;
-      this.#setPreparing(preparing.then(async (segment) => ((await hasRoom) ? this.#make() : segment)));
     });
   }
 
@@ -218,13 +193,13 @@ export class Segments {
   /** Ends the wait for room, and all later ones. */
   stopWaiting(): void {
     this.#stopListening?.();
-    this.#cancelReplacement?.();
     this.#patience.abort();
   }
 
   /** Waits until no creation or removal is in progress, whether they succeeded or not. */
   async close(): Promise<void> {
     await this.#preparing?.catch(() => {});
+    await this.#sparse.close();
     await this.#trimming;
     await this.#extent?.close();
   }
