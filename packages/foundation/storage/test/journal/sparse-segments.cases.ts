@@ -157,6 +157,32 @@ for (const [kind, open] of Object.entries(openers)) {
     await appended;
   });
 
+  test(`${kind} owns the rest of a sparse segment after a restart`, async (t) => {
+    const scene = pagedDisk();
+    const before = await opened(scene.disk, open);
+    await before.append(21);
+    await before.journal[Symbol.asyncDispose]();
+    const writer = await opened(scene.disk, open);
+    t.false((await scene.disk.list("j")).includes("reserve"));
+    scene.bytesMax = scene.usedBytes();
+    writer.append(3);
+    await writer.clock.pass(3_000);
+    t.is(writer.acknowledged, 24);
+  });
+
+  test(`${kind} survives a power failure while it spends the reserve [slow]`, async (t) => {
+    for (let after = 0, hasCrashed = true; hasCrashed; after++) {
+      const first = pagedDisk(new CrashDisk(chance(after))).disk;
+      await (await opened(first, open)).append(17);
+      const disk = first.restart();
+      t.true((await disk.list("j")).includes("reserve"));
+      disk.faults = { crashAt: disk.operations + after };
+      await opened(disk, open).catch(() => {});
+      hasCrashed = disk.crashed;
+      t.deepEqual((await opened(disk.restart(), open)).numbers, upTo(17));
+    }
+  });
+
   test(`${kind} with sparse segments survives a power failure at any operation [slow]`, async (t) => {
     for (let after = 0, hasCrashed = true; hasCrashed; after++) {
       const scene = pagedDisk(new CrashDisk(chance(after)));

@@ -1,5 +1,5 @@
-import type { Disk, DiskFile } from "@coterie/ports";
-import { JournalCorruptError, JournalMismatchError } from "../../errors.ts";
+import { compareBytes, type Disk, type DiskFile } from "@coterie/ports";
+import { isDiskFull, JournalCorruptError, JournalMismatchError } from "../../errors.ts";
 import { inside } from "../../path.ts";
 import {
   decodeSegmentHeader,
@@ -33,6 +33,8 @@ const segmentPattern = /^\d{16}\.journal$/;
 const draftName = "next.draft";
 /** The name of a file that only takes up space, in place of the zeros of sparse segments. */
 export const reserveName = "reserve";
+/** The reserve stands in for the current segment and the next one. */
+export const reservedSegments = 2;
 /** Zeros are written in several steps, so that the syncs of records need not wait for all of them. */
 const fillBytes = 512 * 1024;
 
@@ -83,12 +85,11 @@ export async function writeZeros(file: DiskFile, bytes: number): Promise<void> {
   for (let at = 0; at < bytes; at += zeros.length) await file.write(at, [zeros.subarray(0, bytes - at)]);
 }
 
-/** Returns the journal's segments, oldest first, and removes an incomplete one and the reserve, whose space recovery may need. */
+/** Returns the journal's segments, oldest first, and removes an incomplete one. Sparse segments get the space of the reserve. */
 export async function findSegments(disk: Disk, folder: string, identity: string): Promise<Segment[]> {
   await disk.createFolder(folder);
   const names = await disk.list(folder);
-  for (const name of [draftName, reserveName])
-    if (names.includes(name)) await disk.remove(inside(folder, name));
+  if (names.includes(draftName)) await disk.remove(inside(folder, draftName));
   // A segment that was created just before the last crash may not have a durable name yet.
   await disk.syncFolder(folder);
   const segments: Segment[] = [];
@@ -102,7 +103,37 @@ export async function findSegments(disk: Disk, folder: string, identity: string)
         `the segment at position ${endOf(before)} is missing: ${segmentPath(folder, endOf(before))}`,
       );
   }
+  if (names.includes(reserveName)) await spendReserve(disk, inside(folder, reserveName), segments);
   return segments;
+}
+
+/** Moves the reserve's space into the segments that may still take records. If a crash interrupts this, the next open repeats it. */
+async function spendReserve(disk: Disk, path: string, segments: readonly Segment[]): Promise<void> {
+  {
+    await using reserve = await disk.open(path);
+    await reserve.truncate(0);
+  }
+  try {
+    for (const segment of segments.slice(-reservedSegments)) await allocateEnd(disk, segment);
+  } catch (error) {
+    if (!isDiskFull(error)) throw error;
+  }
+  await disk.remove(path);
+}
+
+/** Writes the zeros with which a segment ends, which changes none of its bytes. */
+async function allocateEnd(disk: Disk, segment: Segment): Promise<void> {
+  await using file = await disk.open(segment.path);
+  const [zeros, buffer] = [new Uint8Array(fillBytes), new Uint8Array(fillBytes)];
+  for (let end = segment.bytes; end > segmentHeaderBytes; end -= fillBytes) {
+    const start = Math.max(segmentHeaderBytes, end - fillBytes);
+    const bytes = await file.read(start, end - start, buffer);
+    const isEmpty = compareBytes(bytes, zeros.subarray(0, bytes.length)) === 0;
+    const used = isEmpty ? 0 : bytes.findLastIndex((byte) => byte !== 0) + 1;
+    await file.write(start + used, [zeros.subarray(used, bytes.length)]);
+    if (!isEmpty) break;
+  }
+  await file.sync();
 }
 
 /** The paths of the complete segments among the names of a folder. */

@@ -1,7 +1,7 @@
 import type { Disk } from "@coterie/ports";
 import { inside } from "../../path.ts";
 import type { JournalSettings } from "../options.ts";
-import { reserveName, writeZeros } from "./segment.ts";
+import { reservedSegments, reserveName, writeZeros } from "./segment.ts";
 
 /** From this average size of writes, the zeros of a segment cost more than they save in syncs. */
 const averageBytesMin = 128 * 1024;
@@ -10,8 +10,6 @@ const averagedWrites = 16;
 /** A disk has plenty of room if both this many bytes and this many segments fit. */
 const freeBytesMin = 2 ** 30;
 const freeSegmentsMin = 64;
-/** The reserve stands in for the zeros of the current segment and the next one. */
-const reservedSegments = 2;
 
 /**
  * Decides whether the next segment may be sparse. Such a segment has no zeros written to it, and so reserves no disk space. A
