@@ -157,6 +157,20 @@ for (const [kind, open] of Object.entries(openers)) {
     await appended;
   });
 
+  test(`${kind} with a torn write opens on a full disk after it has given up its reserve`, async (t) => {
+    const scene = pagedDisk();
+    const before = await opened(scene.disk, open);
+    await before.append(21);
+    await before.journal[Symbol.asyncDispose]();
+    const last = (await scene.disk.list("j")).filter((name) => name.endsWith(".journal")).at(-2);
+    await using file = await scene.disk.open(`j/${last}`);
+    await file.write(2 * largeBytes, [Uint8Array.of(1)]);
+    await scene.disk.remove("j/reserve");
+    scene.bytesMax = scene.usedBytes();
+    t.deepEqual((await opened(scene.disk, open)).numbers, upTo(21));
+    t.deepEqual([...(await file.read(2 * largeBytes, 1))], [0]);
+  });
+
   test(`${kind} owns the rest of a sparse segment after a restart`, async (t) => {
     const scene = pagedDisk();
     const before = await opened(scene.disk, open);

@@ -7,6 +7,7 @@ import { endOfData, findWitness, type Replay, type Run, readBytes, readFirst, sc
 
 /** The largest single write when the tail is repaired. */
 const pieceBytes = 1024 * 1024;
+const sectorBytes = 512;
 
 // How recovery distinguishes a torn tail from damage.
 //
@@ -116,9 +117,17 @@ async function clearTornMark(disk: Disk, segment: Segment, end: number): Promise
   await file.sync();
 }
 
+/** Skips sectors that contain only zeros, because writing to a hole of a sparse segment would fail on a full disk. */
 async function clear(file: DiskFile, from: number, to: number): Promise<void> {
-  for (let at = from; at < to; at += pieceBytes)
-    await file.write(at, [new Uint8Array(Math.min(pieceBytes, to - at))]);
+  const bytes = await file.read(from, to - from);
+  for (let at = from, start = from; at < to;) {
+    const end = Math.min(to, at - (at % sectorBytes) + sectorBytes);
+    const isZero = bytes.subarray(at - from, end - from).every((byte) => byte === 0);
+    const stop = isZero ? at : end;
+    if ((isZero || end === to) && stop > start) await file.write(start, [new Uint8Array(stop - start)]);
+    if (isZero) start = end;
+    at = end;
+  }
 }
 
 /**
