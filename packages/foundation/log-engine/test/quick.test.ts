@@ -39,5 +39,6 @@ import "./snapshots/snapshot-receiving.cases.ts";
 import "./snapshots/snapshot-sender.cases.ts";
 import "./snapshots/snapshot-transfer.cases.ts";
 import "./testing/test-log.cases.ts";
+import "./journal/record-parts.cases.ts";
 import "./journal/record-writer.cases.ts";
 import "./journal/syncs.cases.ts";

@@ -43,6 +43,14 @@ export {
 export { type Healing, type HealingJournalOptions, openHealingJournal } from "./journal/healing-journal.ts";
 export { type Journal, openJournal } from "./journal/journal.ts";
 export type { JournalOptions } from "./journal/options.ts";
+export {
+  copiedBytesOf,
+  type LentPart,
+  lentPartsOf,
+  type NewRecord,
+  type RecordInParts,
+  recordLength,
+} from "./journal/record-parts.ts";
 export * from "./journal/records.ts";
 export { peekJournal } from "./journal/recovery/peek.ts";
 export type { Replay } from "./journal/recovery/scan.ts";

@@ -19,6 +19,7 @@ import "./journal/journal.model.cases.ts";
 import "./journal/journal.read.cases.ts";
 import "./journal/journal.verify.cases.ts";
 import "./atomic-file/mirrored-file.cases.ts";
+import "./journal/record-parts.cases.ts";
 import "./journal/records.cases.ts";
 import "./journal/sparse-segments.cases.ts";
 import "./snapshot.cases.ts";

@@ -1,6 +1,5 @@
 import { type Host, journalExtent } from "@coterie/node-kit";
-import type { FastWriter } from "@coterie/node-kit/wire";
-import { diskRoomOf, type Journal, openJournal } from "@coterie/storage";
+import { diskRoomOf, type Journal, openJournal, recordLength } from "@coterie/storage";
 import { firstMembersOf } from "../core/bootstrap.ts";
 import { logStart, type Position, sizeOf } from "../core/log.ts";
 import type { Written } from "../core/ordering-core.ts";
@@ -9,25 +8,20 @@ import {
   type Bootstrap,
   type Configuration,
   type DigestRecord,
-  Entry,
+  type Entry,
   JournalRecord,
   type SnapshotMeta,
 } from "../gen/log.ts";
 import { groupsFolder, type LogErrors, type Protocol } from "../protocol.ts";
 import { EntryPlaces, type Place } from "./entry-places.ts";
 import { type Abandon, JournalRepair, type RepairLink } from "./journal-repair.ts";
-import { RecordReader, tags } from "./record-reader.ts";
+import { writeRecord } from "./record-formats.ts";
+import { RecordReader } from "./record-reader.ts";
 import { RecordWriter } from "./record-writer.ts";
 import type { JournalShare } from "./shared/journal-share.ts";
 
 /** Shared by all groups, because a host may have thousands of groups. */
 const writer: RecordWriter<JournalRecord | Entry> = new RecordWriter(writeRecord);
-
-/** Encodes an entry as `JournalRecord` would. */
-function writeRecord(record: JournalRecord | Entry, into: FastWriter): void {
-  if ("index" in record) Entry.encode(record, into.uint32(tags.entry).fork()).join();
-  else JournalRecord.encode(record, into);
-}
 
 /** The records that must outlive old segments. They are written again before disk space is freed. */
 interface Lasting {
@@ -198,7 +192,7 @@ export class GroupJournal {
       else records.push(one);
     const bytes = writer.encode(records);
     const { base } = this.#lasting;
-    const length = bytes.reduce((sum, record) => sum + record.length, 0);
+    const length = bytes.reduce((sum, record) => sum + recordLength(record), 0);
     const position = await this.#journal.append(bytes);
     this.#baseIndex = base?.index ?? 0;
     if (installed) this.#places.clear();

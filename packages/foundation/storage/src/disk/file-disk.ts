@@ -1,4 +1,4 @@
-import { constants, readSync, writeSync } from "node:fs";
+import { constants, readSync, writeSync, writevSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import type { Disk, DiskFile } from "@coterie/ports";
 import { DiskError, type DiskFault, DiskFullError, FileNotFoundError } from "../errors.ts";
@@ -7,6 +7,7 @@ import { lacksDescriptor, withDescriptor } from "./descriptors.ts";
 import { DiskWatch, type OnStall } from "./disk-watch.ts";
 import { makeFolder, syncNames, syncPathTo } from "./folders.ts";
 import { checkCase, onceUnused } from "./other-systems.ts";
+import { lengthOf, sliceOf } from "./threads/chunks.ts";
 import { FileSystem, type Read } from "./threads/file-system.ts";
 import { callBytesMax } from "./threads/thread.ts";
 
@@ -128,13 +129,15 @@ class RealFile implements DiskFile {
   }
 
   write(position: number, chunks: readonly Uint8Array[]): Promise<void> {
-    const chunk = chunks[0];
-    if (chunks.length !== 1 || !chunk || chunk.length > inlineBytesMax || this.#isBusy || this.#closing)
-      return this.#inOrder("write", () => this.#writeAll(position, chunks));
+    const length = lengthOf(chunks);
+    if (length > inlineBytesMax || this.#isBusy || this.#closing)
+      return this.#inOrder("write", () => this.#system.write(this.#fd, position, chunks));
     try {
-      let written = 0;
-      while (written < chunk.length)
-        written += writeSync(this.#fd, chunk, written, chunk.length - written, position + written);
+      for (let written = 0; written < length;)
+        written +=
+          chunks.length === 1
+            ? writeSync(this.#fd, chunks[0]!, written, length - written, position + written)
+            : writevSync(this.#fd, sliceOf(chunks, written, length), position + written);
       return Promise.resolve();
     } catch (error) {
       return Promise.reject(failure(`write to ${this.path}`, this.#at, error));
@@ -175,14 +178,6 @@ class RealFile implements DiskFile {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
-  }
-
-  async #writeAll(position: number, chunks: readonly Uint8Array[]): Promise<void> {
-    let at = position;
-    for (const chunk of chunks) {
-      await this.#system.write(this.#fd, at, chunk);
-      at += chunk.length;
-    }
   }
 
   #inOrder<T>(call: string, work: () => Promise<T>): Promise<T> {

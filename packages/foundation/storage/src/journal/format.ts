@@ -55,6 +55,11 @@ export function sealRecord(
   view.setUint32(at, checksum(bytes, at + 4, end, checksumSeed(identity, position)), true);
 }
 
+/** Adds further content to the checksum of the record at `at`, if `sealRecord` has covered only its beginning. */
+export function extendSeal(view: DataView, at: number, content: Uint8Array): void {
+  view.setUint32(at, checksum(content, 0, content.length, view.getUint32(at, true)), true);
+}
+
 /** Writes the length and kind of a record. `sealRecord` completes the header once the position is known. */
 export function writeLength(view: DataView, at: number, length: number, kind: number): void {
   view.setUint32(at + 4, length * 4 + kind, true);

@@ -3,6 +3,7 @@ import { isDamage, JournalCorruptError } from "../errors.ts";
 import { inside } from "../path.ts";
 import { type Journal, openJournal } from "./journal.ts";
 import type { JournalOptions } from "./options.ts";
+import { copyRecord, type NewRecord } from "./record-parts.ts";
 import { salvageRecords } from "./recovery/salvage.ts";
 
 /** How a journal deals with damage, if its owner has all needed records in memory. */
@@ -151,13 +152,13 @@ class HealingJournal implements Journal {
     return this.#journal.pendingBytes;
   }
 
-  append(records: readonly Uint8Array[]): Promise<number> {
+  append(records: readonly NewRecord[]): Promise<number> {
     const [delayed, offset] = [this.#delayed, this.#offset];
     if (delayed === undefined) {
       const appended = this.#journal.append(records);
       return offset === 0 ? appended : appended.then((position) => offset + position);
     }
-    const copies = records.map((record) => new Uint8Array(record));
+    const copies = records.map(copyRecord);
     return new Promise((resolve) => delayed.push(() => resolve(this.append(copies))));
   }
 

@@ -2,6 +2,7 @@ import type { Disk, DiskFile } from "@coterie/ports";
 import { identityHash } from "./format.ts";
 import { GroupCommitter } from "./group-commit/committer.ts";
 import { type JournalOptions, journalSettings } from "./options.ts";
+import type { NewRecord } from "./record-parts.ts";
 import { recover } from "./recovery/recovery.ts";
 import { demandExtent, ExtentFile, readExtent } from "./segments/extent.ts";
 import type { Excerpt, RecordPlace } from "./segments/read.ts";
@@ -26,12 +27,12 @@ export interface Journal extends AsyncDisposable {
    * Appends the records in order. Resolves with the position of the first record once all records are durable. Appends resolve
    * in the order of the calls. After a crash, part of an unresolved append may have survived, but never a later record without
    * the earlier ones. An append without records waits for the appends before it. The records are copied, so the caller may
-   * reuse its buffers at once. An append cannot be cancelled.
+   * reuse its buffers at once, except for the lent parts of a `RecordInParts`. An append cannot be cancelled.
    *
    * Rejects with `RecordTooLargeError`, `JournalOverloadedError`, `JournalClosedError` (nothing was appended),
    * `JournalFullError` (make room and append again), `JournalFailedError` (final: stop the node).
    */
-  append(records: readonly Uint8Array[]): Promise<number>;
+  append(records: readonly NewRecord[]): Promise<number>;
   /**
    * Reads records, starting at `position`, which an append or an earlier read must have returned. Returns at least one record,
    * and more if they fit in `bytesMax`. Returns no records when everything durable has been read, and `undefined` when the

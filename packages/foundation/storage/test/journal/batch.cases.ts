@@ -1,11 +1,10 @@
 import test from "ava";
-import { frameBytes } from "../../src/journal/format.ts";
 import { Batch } from "../../src/journal/group-commit/batch.ts";
 
 function filled(batch: Batch, lengths: readonly number[], fill: number): Uint8Array {
   batch.clear();
-  for (const length of lengths) void batch.add([new Uint8Array(length).fill(fill)], frameBytes(length));
-  return batch.bytes(0, batch.seal(0, batch.length, 0, 0, 1));
+  for (const length of lengths) void batch.add([new Uint8Array(length).fill(fill)]);
+  return batch.chunks(0, batch.seal(0, batch.length, 0, 0, 1))[0]!;
 }
 
 test("a large batch reuses its buffer without a trace of the old records, and a small one leaves it", (t) => {

@@ -104,7 +104,7 @@ async function openWriter(path: string): Promise<StateWriter> {
   return {
     write(bytes) {
       length += bytes.length;
-      return track(system.write(fd, length - bytes.length, bytes));
+      return track(system.write(fd, length - bytes.length, [bytes]));
     },
     sync: () => track(system.call("fsync", fd)),
     async close() {

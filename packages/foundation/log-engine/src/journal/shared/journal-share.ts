@@ -1,6 +1,13 @@
 import { sleep } from "@coterie/node-kit";
 import type { Clock } from "@coterie/ports";
-import type { DiskRoom, Excerpt, Journal, Replay } from "@coterie/storage";
+import {
+  type DiskRoom,
+  type Excerpt,
+  type Journal,
+  type NewRecord,
+  type Replay,
+  recordLength,
+} from "@coterie/storage";
 import { SharedRecord } from "../../gen/log.ts";
 import type { LogErrors } from "../../protocol.ts";
 import type { Abandon, RepairLink } from "../journal-repair.ts";
@@ -20,7 +27,7 @@ export interface ShareParts {
   readonly journal: Journal;
   readonly part: Part;
   /** Appends a record. Resolves with the record's number once it is durable. */
-  readonly write: (sequence: number, records: readonly Uint8Array[]) => Promise<number>;
+  readonly write: (sequence: number, records: readonly NewRecord[]) => Promise<number>;
   /** How many bytes of an append go into one journal record: at least one of the group's records, then as many as fit. */
   readonly recordBytesMax: number;
   /** Adds the group's member to the repairs of the journal. */
@@ -86,7 +93,7 @@ export class JournalShare implements Journal {
     }
   }
 
-  append(records: readonly Uint8Array[]): Promise<number> {
+  append(records: readonly NewRecord[]): Promise<number> {
     const position = this.#part.next;
     const { write, recordBytesMax } = this.#parts;
     const first = fitting(records, 0, recordBytesMax);
@@ -172,11 +179,11 @@ export class JournalShare implements Journal {
   }
 }
 
-function fitting(records: readonly Uint8Array[], from: number, bytesMax: number): readonly Uint8Array[] {
+function fitting(records: readonly NewRecord[], from: number, bytesMax: number): readonly NewRecord[] {
   let bytes = 0;
   let to = from;
   for (; to < records.length; to++) {
-    bytes += records[to]!.length + overheadBytes;
+    bytes += recordLength(records[to]!) + overheadBytes;
     if (to > from && bytes > bytesMax) break;
   }
   return from === 0 && to === records.length ? records : records.slice(from, to);

@@ -1,10 +1,19 @@
 import { type Host, journalExtent } from "@coterie/node-kit";
 import type { Cancel, Disk } from "@coterie/ports";
-import { type DiskRoom, diskRoomOf, isDamage, type Journal, openJournal } from "@coterie/storage";
+import {
+  type DiskRoom,
+  diskRoomOf,
+  isDamage,
+  type Journal,
+  type NewRecord,
+  openJournal,
+  recordLength,
+} from "@coterie/storage";
 import { SharedRecord } from "../../gen/log.ts";
 import { groupsFolder, type Protocol } from "../../protocol.ts";
 import { type Abandon, JournalRepair, type RepairLink } from "../journal-repair.ts";
 import { protocolNames, refuseOtherProtocols } from "../other-protocols.ts";
+import { type NewSharedRecord, writeSharedRecord } from "../record-formats.ts";
 import { RecordWriter } from "../record-writer.ts";
 import { JournalShare } from "./journal-share.ts";
 import { Part } from "./part.ts";
@@ -72,7 +81,7 @@ export class SharedJournal implements AsyncDisposable {
   readonly #room: DiskRoom | undefined;
   readonly #stopListening: Cancel | undefined;
   #closed = false;
-  readonly #writer: RecordWriter<SharedRecord> = new RecordWriter(SharedRecord.encode);
+  readonly #writer: RecordWriter<NewSharedRecord> = new RecordWriter(writeSharedRecord);
   readonly #counters = { moved: 0, movedBytes: 0 };
 
   private constructor(
@@ -173,7 +182,7 @@ export class SharedJournal implements AsyncDisposable {
             `Group ${group}`,
             (name) => `${name}/${group}/${files}`,
           );
-      const write = (sequence: number, records: readonly Uint8Array[]): Promise<number> =>
+      const write = (sequence: number, records: readonly NewRecord[]): Promise<number> =>
         this.#append(part, sequence, records, false);
       if (this.#mayHaveBeenOpen(part)) {
         // This must be durable before the group sends anything, so that the count is never reused.
@@ -234,14 +243,13 @@ export class SharedJournal implements AsyncDisposable {
   async #append(
     part: Part,
     sequence: number,
-    records: readonly Uint8Array[],
+    records: readonly NewRecord[],
     destroyed: boolean,
     reopened: number = part.reopened,
   ): Promise<number> {
     const { group } = part;
-    const record: SharedRecord = { group, sequence, records: records as Uint8Array[], destroyed, reopened };
-    const encoded = this.#writer.encode([record]);
-    const { length } = encoded[0]!;
+    const encoded = this.#writer.encode([{ group, sequence, records, destroyed, reopened }]);
+    const length = recordLength(encoded[0]!);
     part.placed(sequence, await this.#journal.append(encoded), length);
     if (this.#journal.end >= this.#tidyAt) this.#beginTidying();
     return sequence;

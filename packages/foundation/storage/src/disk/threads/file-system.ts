@@ -1,5 +1,6 @@
 import fs, { type Stats, type StatsFs } from "node:fs";
 import { fileMode } from "../modes.ts";
+import { lengthOf, sliceOf } from "./chunks.ts";
 import { countOpenFiles, schedule } from "./scheduler.ts";
 import { callBytesMax, isNode, type Request } from "./thread.ts";
 
@@ -43,10 +44,12 @@ function isReplaced(name: string): boolean {
   return (now !== atLoad[name] || now.name !== name) && !("__wrapped" in now);
 }
 
-function inNodesPool({ name, args, bytes }: Request): Promise<unknown> {
+function inNodesPool({ name, args, chunks }: Request): Promise<unknown> {
   if (name === "readEach") return Promise.resolve([]);
   if (name === "statfs") return fs.promises.statfs(args[0] as string);
   if (name === "realpath") return fs.promises.realpath(args[0] as string);
+  // The callers continue after a short write, so one chunk is enough.
+  const bytes = chunks?.[0];
   const all = bytes ? [args[0], bytes, 0, bytes.length, args[1]] : args;
   return new Promise((resolve, reject) =>
     Reflect.get(fs, name)(...all, (error: unknown, value: unknown) =>
@@ -87,7 +90,11 @@ export class FileSystem {
   async read(fd: number, position: number, into: Uint8Array): Promise<number> {
     let filled = 0;
     for (let count = -1; filled < into.length && count !== 0; filled += count)
-      count = await this.#run("read", [fd, position + filled], into.subarray(filled, filled + callBytesMax));
+      count = await this.#run(
+        "read",
+        [fd, position + filled],
+        [into.subarray(filled, filled + callBytesMax)],
+      );
     return filled;
   }
 
@@ -99,7 +106,7 @@ export class FileSystem {
       reads.map(({ into }) => into.length),
     ];
     const bytes = new Uint8Array(lengths.reduce((sum, length) => sum + length, 0));
-    const counts = await this.#run<number[]>("readEach", [fd, positions, lengths], bytes);
+    const counts = await this.#run<number[]>("readEach", [fd, positions, lengths], [bytes]);
     for (let i = 0, at = 0; i < reads.length; at += lengths[i++]!) {
       const { position, into } = reads[i]!;
       if (counts[i] === into.length) into.set(bytes.subarray(at, at + into.length));
@@ -109,12 +116,12 @@ export class FileSystem {
     return counts;
   }
 
-  async write(fd: number, position: number, bytes: Uint8Array): Promise<void> {
-    for (let at = 0; at < bytes.length;) {
-      const part = bytes.subarray(at, at + callBytesMax);
+  async write(fd: number, position: number, chunks: readonly Uint8Array[]): Promise<void> {
+    for (let at = 0, length = lengthOf(chunks); at < length;) {
+      const part = sliceOf(chunks, at, callBytesMax);
       // A program that simulates syncs must see what they cover.
       at += isReplaced("fdatasync")
-        ? fs.writeSync(fd, part, 0, part.length, position + at)
+        ? fs.writevSync(fd, part, position + at)
         : await this.#run<number>("write", [fd, position + at], part);
     }
   }
@@ -127,10 +134,10 @@ export class FileSystem {
     );
   }
 
-  #run<Result>(name: string, args: readonly unknown[], bytes?: Uint8Array): Promise<Result> {
-    if (!usesThreads || isReplaced(name)) return inNodesPool({ name, args, bytes }) as Promise<Result>;
+  #run<Result>(name: string, args: readonly unknown[], chunks?: readonly Uint8Array[]): Promise<Result> {
+    if (!usesThreads || isReplaced(name)) return inNodesPool({ name, args, chunks }) as Promise<Result>;
     return new Promise((resolve, reject) =>
-      schedule({ name, args, bytes, folder: this.#folder, resolve, reject, withoutThread: inNodesPool }),
+      schedule({ name, args, chunks, folder: this.#folder, resolve, reject, withoutThread: inNodesPool }),
     );
   }
 }

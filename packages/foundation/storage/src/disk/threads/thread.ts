@@ -1,4 +1,5 @@
 import { Worker } from "node:worker_threads";
+import { lengthOf } from "./chunks.ts";
 
 /** The most bytes that one call reads or writes. */
 export const callBytesMax: number = 2 ** 20;
@@ -8,8 +9,8 @@ export interface Request {
   readonly name: string;
   /** `read` and `write` take a descriptor and a position. `readEach` takes a descriptor, positions and lengths. */
   readonly args: readonly unknown[];
-  /** What `write` writes, or where `read` reads to. */
-  readonly bytes?: Uint8Array | undefined;
+  /** What `write` writes, or the one buffer that `read` and `readEach` fill. */
+  readonly chunks?: readonly Uint8Array[] | undefined;
 }
 
 interface Reply {
@@ -102,12 +103,12 @@ export class DiskThread {
 
   /** Calls `done` later. Throws if an argument cannot be sent. */
   run(request: Request, done: Done): void {
-    const { name, args, bytes } = request;
+    const { name, args, chunks } = request;
     // Every durable write waits for a sync, so a sync needs no message.
     const isSync = name === "fdatasync";
-    if (name === "write") this.#shared.set(bytes!);
+    if (name === "write") this.#share(chunks!);
     if (isSync) this.#cells[1] = args[0] as number;
-    else this.#worker.postMessage([name, args, bytes?.length]);
+    else this.#worker.postMessage([name, args, chunks && lengthOf(chunks)]);
     this.#request = request;
     this.#done = done;
     this.#worker.ref();
@@ -119,6 +120,10 @@ export class DiskThread {
 
   end(): void {
     void this.#worker.terminate();
+  }
+
+  #share(chunks: readonly Uint8Array[]): void {
+    for (let i = 0, at = 0; i < chunks.length; at += chunks[i++]!.length) this.#shared.set(chunks[i]!, at);
   }
 
   async #awaitSync(request: Request): Promise<void> {
@@ -135,7 +140,8 @@ export class DiskThread {
 
   #receive({ value, error }: Reply): void {
     if (error) return this.#finish(Object.assign(new Error(error.message), error));
-    const { name, bytes } = this.#request ?? {};
+    const { name, chunks } = this.#request ?? {};
+    const bytes = chunks?.[0];
     if (name === "read") bytes!.set(this.#shared.subarray(0, value as number));
     if (name === "readEach") bytes!.set(this.#shared.subarray(0, bytes!.length));
     this.#finish(undefined, value);

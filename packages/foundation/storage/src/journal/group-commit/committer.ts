@@ -7,9 +7,9 @@ import {
   JournalOverloadedError,
   RecordTooLargeError,
 } from "../../errors.ts";
-import { lacksBytes } from "../../lacks-bytes.ts";
 import { encodeMark, frameBytes, identityHash, recordHeaderBytes, segmentHeaderBytes } from "../format.ts";
 import type { JournalSettings } from "../options.ts";
+import { isValidRecord, type NewRecord, recordLength } from "../record-parts.ts";
 import type { Tail } from "../recovery/recovery.ts";
 import type { ExtentFile } from "../segments/extent.ts";
 import type { Excerpt, RecordPlace } from "../segments/read.ts";
@@ -107,36 +107,38 @@ export class GroupCommitter implements FolderWriter {
     return bytes;
   }
 
-  append(given: readonly Uint8Array[]): Promise<number> {
-    let records: readonly Uint8Array[];
-    let bytes: number;
+  append(given: readonly NewRecord[]): Promise<number> {
+    let records: readonly NewRecord[];
     try {
       this.#demandOpen();
       // The records are read twice, and an iterator would be empty the second time.
       records = Array.isArray(given) ? given : [...given];
-      bytes = this.#demandRoom(records);
+      this.#demandRoom(records);
     } catch (error) {
       return Promise.reject(error);
     }
     this.#counts.appends++;
     this.#counts.records += records.length;
-    const durable = this.#filling.add(records, bytes);
+    const durable = this.#filling.add(records);
     if (this.#running === undefined) this.#running = this.#run();
     else if (this.#hasFreeFile) this.#wake();
     return durable;
   }
 
-  /** Returns the size of the records in a file. Throws if a record is too long, or if too many bytes would be pending. */
-  #demandRoom(records: readonly Uint8Array[]): number {
+  /** Throws if a record is invalid or too long, or if too many bytes would be pending. */
+  #demandRoom(records: readonly NewRecord[]): void {
     const { recordBytesMax, pendingBytesMax } = this.#settings;
     const { pendingBytes } = this;
     let bytes = 0;
     let longest = 0;
     for (const record of records) {
-      if (lacksBytes(record))
-        throw new InvalidOptionError("append takes an array, and each record must be a Uint8Array");
-      bytes += frameBytes(record.length);
-      longest = Math.max(longest, record.length);
+      if (!isValidRecord(record))
+        throw new InvalidOptionError(
+          "append takes an array, and each record must be a Uint8Array, or have its lent parts in order within its bytes",
+        );
+      const length = recordLength(record);
+      bytes += frameBytes(length);
+      longest = Math.max(longest, length);
     }
     if (longest > recordBytesMax)
       throw new RecordTooLargeError(
@@ -146,7 +148,6 @@ export class GroupCommitter implements FolderWriter {
       throw new JournalOverloadedError(
         `${pendingBytes} bytes are waiting, and ${bytes} more would exceed pendingBytesMax, ${pendingBytesMax}: await earlier appends first`,
       );
-    return bytes;
   }
 
   async read(position: number, bytesMax: number): Promise<Excerpt | undefined> {
@@ -300,12 +301,12 @@ export class GroupCommitter implements FolderWriter {
       const file = this.#files[this.#writes++ % this.#files.length]!;
       this.#offset += to - from;
       this.#marked = false;
-      const bytes = batch.bytes(from, to);
+      const chunks = batch.chunks(from, to);
       const begun = this.#syncs.begin();
       let synced: Promise<void> | undefined;
       try {
         try {
-          const written = file.write(offset, [bytes]);
+          const written = file.write(offset, chunks);
           synced = file.sync();
           await Promise.all([written, synced]);
           this.#syncs.end(begun, true);
@@ -313,10 +314,10 @@ export class GroupCommitter implements FolderWriter {
           this.#syncs.end(begun, false);
           // A failed sync is final.
           await synced;
-          await this.#segments.writeAgain(error, () => file.write(offset, [bytes]));
+          await this.#segments.writeAgain(error, () => file.write(offset, chunks));
           await file.sync();
         }
-        this.#counts.bytes += bytes.length;
+        this.#counts.bytes += to - from;
         if (this.#needsNext && !this.#isBroken) this.#segments.prepare();
       } catch (error) {
         this.#rejectAll(error as Error);
