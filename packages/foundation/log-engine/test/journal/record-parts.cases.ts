@@ -1,6 +1,6 @@
 import { copiedBytesOf, type Disk, type Journal, lentPartsOf, type NewRecord } from "@coterie/storage";
+import { CrashDisk, chance } from "@coterie/storage/test/crash-disk";
 import test from "ava";
-import { CrashDisk, chance } from "../../../storage/test/support/crash-disk.ts";
 import * as errors from "../../src/errors.ts";
 import { type Entry, EntryKind, JournalRecord, SharedRecord } from "../../src/gen/log.ts";
 import { writeRecord, writeSharedRecord } from "../../src/journal/record-formats.ts";

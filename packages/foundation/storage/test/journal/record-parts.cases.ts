@@ -1,3 +1,4 @@
+import { hash } from "node:crypto";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -87,11 +88,11 @@ async function segmentsOf(disk: Disk): Promise<Buffer> {
   return Buffer.concat(contents);
 }
 
-async function stored(disk: Disk, open: Open, form: Form, lengthMax: number): Promise<[number[], Buffer]> {
+async function stored(disk: Disk, open: Open, form: Form, lengthMax: number): Promise<[number[], string]> {
   const journal = await open(disk, 4 * lengthMax, () => {});
   const positions = await fill(journal, form, lengthMax);
   await journal[Symbol.asyncDispose]();
-  return [positions, await segmentsOf(disk)];
+  return [positions, hash("sha256", await segmentsOf(disk))];
 }
 
 for (const [kind, open] of Object.entries(kinds)) {
@@ -131,10 +132,8 @@ for (const [writes, lengthMax] of [
     const folder = await mkdtemp(join(tmpdir(), "record-parts-"));
     t.teardown(() => rm(folder, { recursive: true }));
     const open = kinds["a journal"]!;
-    const [positions, bytes] = await stored(fileDisk(folder), open, inParts(chance(1)), lengthMax);
-    const whole = await stored(memoryDisk(), open, asItIs, lengthMax);
-    t.deepEqual(positions, whole[0]);
-    t.true(bytes.equals(whole[1]));
+    const real = await stored(fileDisk(folder), open, inParts(chance(1)), lengthMax);
+    t.deepEqual(real, await stored(memoryDisk(), open, asItIs, lengthMax));
   });
 
 test("parts: a record that waits for the repair of a healing journal is complete", async (t) => {

@@ -123,7 +123,9 @@ export class DiskThread {
   }
 
   #share(chunks: readonly Uint8Array[]): void {
-    for (let i = 0, at = 0; i < chunks.length; at += chunks[i++]!.length) this.#shared.set(chunks[i]!, at);
+    let at = 0;
+    // Into shared memory, `set` copies unaligned bytes one by one, which takes seven times as long.
+    for (const chunk of chunks) at += Buffer.prototype.copy.call(chunk, this.#shared, at);
   }
 
   async #awaitSync(request: Request): Promise<void> {
