@@ -10,8 +10,10 @@ export type WriteValue<Value> = (value: Value, writer: FastWriter, lent: LentPar
 /** Writes a record as a field of another record, whose lent parts then include those of the inner record. */
 export function writeField(tag: number, record: NewRecord, writer: FastWriter, lent: LentPart[]): void {
   writer.uint32(tag).uint32(recordLength(record));
-  for (const { at, bytes } of lentPartsOf(record)) lent.push({ at: writer.length + at, bytes });
-  writer.raw(copiedBytesOf(record));
+  const copied = copiedBytesOf(record);
+  if (copied !== record)
+    for (const { at, bytes } of lentPartsOf(record)) lent.push({ at: writer.length + at, bytes });
+  writer.raw(copied);
 }
 
 /** Encodes the records of each append in the same memory, because discarded buffers cause full garbage collections. */

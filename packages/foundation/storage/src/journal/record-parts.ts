@@ -31,15 +31,20 @@ export const lentPartsOf = (record: NewRecord): readonly LentPart[] =>
 
 /** The length of a record, including its lent parts. */
 export function recordLength(record: NewRecord): number {
-  if (!isInParts(record)) return record.length;
+  return isInParts(record) ? lengthOfParts(record) : record.length;
+}
+
+function lengthOfParts(record: RecordInParts): number {
   let { length } = record.bytes;
   for (const { bytes } of record.lent) length += bytes.length;
   return length;
 }
 
 export function isValidRecord(record: NewRecord): boolean {
-  if (!isInParts(record)) return !lacksBytes(record);
-  const { bytes, lent } = record;
+  return isInParts(record) ? hasValidParts(record) : !lacksBytes(record);
+}
+
+function hasValidParts({ bytes, lent }: RecordInParts): boolean {
   const isValidPart = ({ at, bytes: part }: LentPart, i: number): boolean =>
     isBytes(part) && Number.isInteger(at) && at >= (i === 0 ? 0 : lent[i - 1]!.at) && at <= bytes.length;
   return isBytes(bytes) && Array.isArray(lent) && lent.every(isValidPart);

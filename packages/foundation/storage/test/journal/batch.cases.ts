@@ -1,9 +1,10 @@
 import test from "ava";
+import { frameBytes } from "../../src/journal/format.ts";
 import { Batch } from "../../src/journal/group-commit/batch.ts";
 
 function filled(batch: Batch, lengths: readonly number[], fill: number): Uint8Array {
   batch.clear();
-  for (const length of lengths) void batch.add([new Uint8Array(length).fill(fill)]);
+  for (const length of lengths) void batch.add([new Uint8Array(length).fill(fill)], frameBytes(length));
   return batch.chunks(0, batch.seal(0, batch.length, 0, 0, 1))[0]!;
 }
 

@@ -1,5 +1,5 @@
 import { extendSeal, frameBytes, kindRecord, recordHeaderBytes, sealRecord, writeLength } from "../format.ts";
-import { copiedBytesOf, lentPartsOf, type NewRecord, recordLength } from "../record-parts.ts";
+import { copiedBytesOf, type LentPart, lentPartsOf, type NewRecord, recordLength } from "../record-parts.ts";
 
 /** An append whose records are not all durable yet. */
 interface Waiter {
@@ -53,11 +53,9 @@ export class Batch {
     return this.#waiters.length === 0;
   }
 
-  /** Adds the records of one append. Resolves once they are durable. */
-  add(records: readonly NewRecord[]): Promise<number> {
-    let wanted = this.#used;
-    // A record has up to three bytes of padding.
-    for (const record of records) wanted += recordHeaderBytes + copiedBytesOf(record).length + 3;
+  /** Adds the records of one append, which take `bytes` bytes without their lent parts. Resolves once they are durable. */
+  add(records: readonly NewRecord[], bytes: number): Promise<number> {
+    const wanted = this.#used + bytes;
     if (wanted > this.#bytes.length) this.#grow(wanted);
     const begin = this.#length;
     for (const record of records) this.#addRecord(record);
@@ -75,14 +73,19 @@ export class Batch {
     this.#view.setUint32(end - 4, 0);
     writeLength(this.#view, this.#used, length, kindRecord);
     this.#bytes.set(copied, content);
+    if (length > copied.length) this.#borrow(lentPartsOf(record), content);
+    this.#used = end;
+    this.#length += frameBytes(length);
+  }
+
+  /** Notes the lent parts of the record that is being added, whose content begins at index `content` in the buffer. */
+  #borrow(parts: readonly LentPart[], content: number): void {
     let lentBytes = this.#length - this.#used;
-    for (const { at, bytes } of lentPartsOf(record)) {
+    for (const { at, bytes } of parts) {
       // An empty part could have the offset of the next record.
       if (bytes.length > 0) this.#loans.push({ offset: content + at + lentBytes, at: content + at, bytes });
       lentBytes += bytes.length;
     }
-    this.#used = end;
-    this.#length = end + lentBytes;
   }
 
   /**
@@ -92,7 +95,7 @@ export class Batch {
   seal(from: number, room: number, position: number, durable: number, identity: number): number {
     let offset = from;
     while (offset < this.#length) {
-      const loan = this.#loans[this.#loansBefore(offset)];
+      const loan = this.#loans.length === 0 ? undefined : this.#loans[this.#loansBefore(offset)];
       const at = this.#indexOf(offset, loan);
       const length = this.#view.getUint32(at + 4, true) >>> 2;
       const next = offset + frameBytes(length);

@@ -9,7 +9,7 @@ import {
 } from "../../errors.ts";
 import { encodeMark, frameBytes, identityHash, recordHeaderBytes, segmentHeaderBytes } from "../format.ts";
 import type { JournalSettings } from "../options.ts";
-import { isValidRecord, type NewRecord, recordLength } from "../record-parts.ts";
+import { copiedBytesOf, isValidRecord, type NewRecord, recordLength } from "../record-parts.ts";
 import type { Tail } from "../recovery/recovery.ts";
 import type { ExtentFile } from "../segments/extent.ts";
 import type { Excerpt, RecordPlace } from "../segments/read.ts";
@@ -109,27 +109,29 @@ export class GroupCommitter implements FolderWriter {
 
   append(given: readonly NewRecord[]): Promise<number> {
     let records: readonly NewRecord[];
+    let bytes: number;
     try {
       this.#demandOpen();
       // The records are read twice, and an iterator would be empty the second time.
       records = Array.isArray(given) ? given : [...given];
-      this.#demandRoom(records);
+      bytes = this.#demandRoom(records);
     } catch (error) {
       return Promise.reject(error);
     }
     this.#counts.appends++;
     this.#counts.records += records.length;
-    const durable = this.#filling.add(records);
+    const durable = this.#filling.add(records, bytes);
     if (this.#running === undefined) this.#running = this.#run();
     else if (this.#hasFreeFile) this.#wake();
     return durable;
   }
 
-  /** Throws if a record is invalid or too long, or if too many bytes would be pending. */
-  #demandRoom(records: readonly NewRecord[]): void {
+  /** Returns how many bytes the records take in a batch's buffer. Throws if a record is invalid or exceeds a limit. */
+  #demandRoom(records: readonly NewRecord[]): number {
     const { recordBytesMax, pendingBytesMax } = this.#settings;
     const { pendingBytes } = this;
     let bytes = 0;
+    let lentBytes = 0;
     let longest = 0;
     for (const record of records) {
       if (!isValidRecord(record))
@@ -138,6 +140,7 @@ export class GroupCommitter implements FolderWriter {
         );
       const length = recordLength(record);
       bytes += frameBytes(length);
+      lentBytes += length - copiedBytesOf(record).length;
       longest = Math.max(longest, length);
     }
     if (longest > recordBytesMax)
@@ -148,6 +151,7 @@ export class GroupCommitter implements FolderWriter {
       throw new JournalOverloadedError(
         `${pendingBytes} bytes are waiting, and ${bytes} more would exceed pendingBytesMax, ${pendingBytesMax}: await earlier appends first`,
       );
+    return bytes - lentBytes;
   }
 
   async read(position: number, bytesMax: number): Promise<Excerpt | undefined> {
