@@ -51,7 +51,8 @@ function hasValidParts({ bytes, lent }: RecordInParts): boolean {
 }
 
 /** `instanceof` would reject the arrays of another realm. */
-const isBytes = (value: Uint8Array): boolean => ArrayBuffer.isView(value) && value.BYTES_PER_ELEMENT === 1;
+const isBytes = (value: Uint8Array): boolean =>
+  ArrayBuffer.isView(value) && value[Symbol.toStringTag] === "Uint8Array";
 
 /** Copies as much of a record as `append` does, for an append that has to wait. */
 export function copyRecord(record: NewRecord): NewRecord {

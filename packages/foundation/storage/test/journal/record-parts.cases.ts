@@ -171,7 +171,8 @@ test("parts: lent bytes count for the limits, and invalid parts append nothing",
   await t.throwsAsync(journal.append([lending(991)]), { name: "RecordTooLargeError" });
   await t.throwsAsync(journal.append([lending(990), lending(990)]), { name: "JournalOverloadedError" });
   const offsets = [[-1], [11], [0.5], [5, 4]].map((all) => all.map((at) => ({ at, bytes })));
-  for (const lent of [...offsets, [{ at: 0, bytes: "text" }], [{ at: 0, bytes: new Uint16Array(2) }], "text"])
+  const types = ["text", new Uint16Array(2), new Int8Array(20)].map((part) => [{ at: 0, bytes: part }]);
+  for (const lent of [...offsets, ...types, "text"])
     await t.throwsAsync(journal.append([bytes, { bytes, lent } as never]), { name: "InvalidOptionError" });
   t.is(journal.metrics().records, 0);
 });
