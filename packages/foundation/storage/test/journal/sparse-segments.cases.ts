@@ -214,3 +214,19 @@ for (const [kind, open] of Object.entries(openers)) {
     }
   });
 }
+
+test("recovery clears scattered sectors of a torn write, and writes into no hole between them", async (t) => {
+  const scene = pagedDisk();
+  const before = await opened(scene.disk);
+  await before.append(21);
+  await before.journal[Symbol.asyncDispose]();
+  const last = (await scene.disk.list("j")).filter((name) => name.endsWith(".journal")).at(-2);
+  await using file = await scene.disk.open(`j/${last}`);
+  const intact = Buffer.from(await file.read(0, segmentBytes));
+  for (const at of [before.journal.end % segmentBytes, 600_063, 600_064, 700_000, segmentBytes - 21])
+    await file.write(at + 20, [Uint8Array.of(1)]);
+  await scene.disk.remove("j/reserve");
+  scene.bytesMax = scene.usedBytes();
+  t.deepEqual((await opened(scene.disk)).numbers, upTo(21));
+  t.true(intact.equals(await file.read(0, segmentBytes)));
+});

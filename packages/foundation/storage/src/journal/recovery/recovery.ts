@@ -1,4 +1,4 @@
-import type { Disk, DiskFile } from "@coterie/ports";
+import { compareBytes, type Disk, type DiskFile } from "@coterie/ports";
 import { JournalCorruptError } from "../../errors.ts";
 import { parentOf } from "../../path.ts";
 import { segmentHeaderBytes } from "../format.ts";
@@ -120,9 +120,10 @@ async function clearTornMark(disk: Disk, segment: Segment, end: number): Promise
 /** Skips sectors that contain only zeros, because writing to a hole of a sparse segment would fail on a full disk. */
 async function clear(file: DiskFile, from: number, to: number): Promise<void> {
   const bytes = await file.read(from, to - from);
+  const zeros = new Uint8Array(sectorBytes);
   for (let at = from, start = from; at < to;) {
     const end = Math.min(to, at - (at % sectorBytes) + sectorBytes);
-    const isZero = bytes.subarray(at - from, end - from).every((byte) => byte === 0);
+    const isZero = compareBytes(bytes.subarray(at - from, end - from), zeros.subarray(0, end - at)) === 0;
     const stop = isZero ? at : end;
     if ((isZero || end === to) && stop > start) await file.write(start, [new Uint8Array(stop - start)]);
     if (isZero) start = end;
