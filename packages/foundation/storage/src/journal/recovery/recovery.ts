@@ -119,6 +119,7 @@ async function clearTornMark(disk: Disk, segment: Segment, end: number): Promise
 
 /** Skips sectors that contain only zeros, because writing to a hole of a sparse segment would fail on a full disk. */
 async function clear(file: DiskFile, from: number, to: number): Promise<void> {
+  if (to <= from) return;
   const bytes = await file.read(from, to - from);
   const zeros = new Uint8Array(sectorBytes);
   for (let at = from, start = from; at < to;) {
