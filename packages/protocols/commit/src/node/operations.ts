@@ -89,6 +89,8 @@ export class Operations implements Disposable {
     const { host, core, incarnation } = this.#parts;
     this.#namesakes.check(target);
     const site = this.siteOf(target);
+    // This may throw. After `enlist`, the next operation would wait for one that is never sent.
+    const plain = site.node === host.id ? operation : withPlainValue(site.name, operation);
     const leaseMs = deadline - host.clock.now();
     if (leaseMs <= 0 || !core.coordinator.enlist(id, site)) throw new EndedError(id);
     const { node, name } = site;
@@ -106,7 +108,6 @@ export class Operations implements Disposable {
       if (this.#isShared(name)) this.#refuseSecondNode(id, site, this.#membersOf(name));
       return result;
     }
-    const plain = withPlainValue(name, operation);
     const request: Request = {
       transaction: id,
       participant: name,

@@ -7,10 +7,10 @@ import { message, node } from "../support/core.ts";
 
 const remote = { node: "n2", name: "carts", session };
 
-async function shop() {
+async function shop(seed = 1) {
   const [performed, warnings] = [[], []];
   const world = new World({
-    seed: 1,
+    seed,
     nodes: 3,
     async start(host) {
       host.warn = (text) => warnings.push(text);
@@ -60,10 +60,13 @@ test("a value that JSON would change is refused, and a Date is stored as its tex
 });
 
 test("an operation that cannot be sent reports its own error, and not the timeout of the next", async (t) => {
-  const { run } = await shop();
-  const outcome = await run((tx) => void [1n, 2].map((value) => tx.on(remote).put("ada", value)));
-  t.is(outcome.reason, "refused");
-  t.regex(outcome.error.message, /bigint/);
+  for (let seed = 1; seed <= 6; seed++) {
+    const { run, world } = await shop(seed);
+    const outcome = await run((tx) => void [1n, 2].map((value) => tx.on(remote).put("ada", value)));
+    t.is(outcome.reason, "refused");
+    t.regex(outcome.error.message, /bigint/);
+    t.is(world.node("n2").store.peek("ada"), undefined);
+  }
 });
 
 test("a late copy of an operation does not run after a restart, but a new operation does", async (t) => {
