@@ -8,7 +8,7 @@ const put = { key: "x", value: 1 };
 /** The log itself, sequence numbers, totals, offsets, and what a session keeps so that a command can be repeated. */
 const lasting = `Column EntryPlaces FixedLeaderCore GroupCommitter.#offset GroupCommitter.#writes LogReader.#fetched RecordReader
   Resident SimulatedFile SparseBytes LogNode.#reads Persistence.#ticket Proposer.#total Readers.#next
-  SendWindow.#passedCost SendWindow.#passedCount Slabs.#used SyncTimes WriteTimer
+  SendWindow.#passedCost SendWindow.#passedCount Slabs.#used SparsePolicy SyncTimes WriteTimer
   Session.#answered Session.#sequence Session.#unanswered Sessions.#bytes UseOrder`;
 
 test.serial(
