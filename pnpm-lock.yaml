@@ -1451,7 +1451,7 @@ importers:
         specifier: workspace:^
         version: link:../../foundation/ports
       '@coterie/state-machine':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/state-machine
       '@coterie/storage':
         specifier: workspace:^
@@ -1763,6 +1763,9 @@ importers:
 
   packages/protocols/stack:
     dependencies:
+      '@coterie/hashing':
+        specifier: workspace:^
+        version: link:../hashing
       '@coterie/log-engine':
         specifier: workspace:*
         version: link:../../foundation/log-engine
@@ -1775,6 +1778,9 @@ importers:
       '@coterie/ports':
         specifier: workspace:^
         version: link:../../foundation/ports
+      '@coterie/state-machine':
+        specifier: workspace:*
+        version: link:../../foundation/state-machine
       '@coterie/storage':
         specifier: workspace:^
         version: link:../../foundation/storage

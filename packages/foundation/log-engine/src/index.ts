@@ -66,5 +66,15 @@ export {
 } from "./protocol.ts";
 export { readmitVoters } from "./readmit.ts";
 export type { LogEvents, LogStatus, ReplicatedLog, WriteTimes } from "./replicated-log.ts";
+export type {
+  Change,
+  ChangesOptions,
+  GroupCallOptions,
+  GroupClient,
+  GroupProposeOptions,
+  ShardChoice,
+} from "./service/group-client.ts";
+export * from "./service/open-service.ts";
+export type { ServiceOptions } from "./service/options.ts";
 export { CommittedLog } from "./snapshots/committed-log.ts";
 export type { ExportedSnapshot } from "./snapshots/exported.ts";

@@ -26,3 +26,12 @@ export { costOfCall, FairQueue, type QueuedCall, shedReason } from "./overload/f
 export { type Flight, SendWindow } from "./overload/send-window.ts";
 export type { TimeLimit } from "./overload/time-limit.ts";
 export { groupsFolder } from "./protocol.ts";
+export { groupClient } from "./service/group-client.ts";
+export { serviceTable } from "./service/options.ts";
+export { ServedReplicas, type ServiceLog } from "./service/replicas.ts";
+export { Route } from "./service/route.ts";
+export { ShardClient } from "./service/shard-client.ts";
+export { openServiceCalls } from "./service/wire.ts";
+export { hasLeftShard, noteLeftShard } from "./shards/left-shards.ts";
+export { ReplicaMoves } from "./shards/replica-moves.ts";
+export * from "./shards/voters.ts";

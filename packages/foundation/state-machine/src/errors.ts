@@ -206,3 +206,61 @@ export class OptionError extends TypeError {
 
   static readonly shared?: unknown = /* @__PURE__ */ shareClass(OptionError, "state-machine.OptionError");
 }
+
+/**
+ * The state machine's `check` has refused the command, and has returned `reason`.
+ * - May have happened: no
+ * - What to do: Tell the caller the reason. A repeat with the same key gets the same refusal, so use a new key for a new attempt.
+ */
+export class RefusedError extends Error {
+  readonly code = "STATE_MACHINE_REFUSED";
+  override readonly name = "RefusedError";
+  readonly mayCommit = false;
+  readonly reason: string;
+  constructor(reason: string) {
+    super(`The command was refused: ${reason}`);
+    this.reason = reason;
+  }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(RefusedError, "state-machine.RefusedError");
+}
+
+/**
+ * The idempotency key belongs to a different command.
+ * - May have happened: no
+ * - What to do: Give each command its own key, and repeat a command without changing it.
+ */
+export class KeyReusedError extends Error {
+  readonly code = "STATE_MACHINE_KEY_REUSED";
+  override readonly name = "KeyReusedError";
+  readonly mayCommit = false;
+  constructor(key: string) {
+    super(`The key ${JSON.stringify(key)} belongs to a different command. Give each command its own key.`);
+  }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    KeyReusedError,
+    "state-machine.KeyReusedError",
+  );
+}
+
+/**
+ * The change feed cannot continue at this position without a gap. It has dropped the next event, or the group was recovered from an
+ * older state.
+ * - May have happened: not applicable
+ * - What to do: Rebuild the consumer's data with `readAt`, and continue at the position that it returns.
+ */
+export class PositionLostError extends Error {
+  readonly code = "STATE_MACHINE_POSITION_LOST";
+  override readonly name = "PositionLostError";
+  constructor(position: string) {
+    super(
+      `The change feed cannot continue after ${position}, because events were dropped or lost. Read the state with readAt, and continue at its position.`,
+    );
+  }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    PositionLostError,
+    "state-machine.PositionLostError",
+  );
+}

@@ -5,8 +5,14 @@ export { decodeCommand, encodeCommand, type LoggedCommand } from "./command.ts";
 export * from "./errors.ts";
 export type * from "./on-disk.ts";
 export { type AnyStateMachine, type Outcome, Replica } from "./replica.ts";
+export type { Staged } from "./service/shard-access.ts";
 export type { SessionOptions } from "./sessions/session-limits.ts";
-export { type SimpleStateMachine, stateMachine } from "./simple/simple.ts";
+export {
+  type DefinedStateMachine,
+  type Emit,
+  type SimpleStateMachine,
+  stateMachine,
+} from "./simple/simple.ts";
 export { SnapshotReader } from "./snapshots/snapshot-reader.ts";
 export {
   batches,

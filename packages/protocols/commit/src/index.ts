@@ -40,5 +40,7 @@ export {
   type ReplicatedKeyValuesHandle,
   type ReplicatedKeyValuesOptions,
 } from "./participants/replicated/replicated-key-values.ts";
+export { addStaged, type CommitAllOptions, commitAll } from "./participants/shards/commit-all.ts";
+export { participantsOf } from "./participants/shards/shard-participant.ts";
 export type { SqliteDatabase, SqliteStatement } from "./participants/sqlite/connection.ts";
 export { type SqliteOptions, sqlite } from "./participants/sqlite/sqlite.ts";

@@ -3,6 +3,7 @@ import { isNodeId, type NodeId, type Wait } from "@coterie/ports";
 import type { Termination } from "./core/commit-core.ts";
 import type { DecisionCommand, DecisionCounts } from "./core/replicated/decision-machine.ts";
 import type { Participant } from "./participants/participant.ts";
+import { ShardParticipant } from "./participants/shards/shard-participant.ts";
 import type { OpenLog } from "./replicated-log.ts";
 
 type OpenDecisionLog = OpenLog<DecisionCommand, boolean | null, null, DecisionCounts>;
@@ -108,6 +109,11 @@ export function chooseCoordinatorOptions(options: CoordinatorOptions): Chosen<Co
   if (shared !== undefined && (termination === "quorum" || termination === "skeen-synchronous"))
     throw new OptionError(
       `${shared.name} is shared by several nodes, which termination: "${termination}" does not support. Use "replicated" or "paxos".`,
+    );
+  const shard = chosen.participants.find((participant) => participant instanceof ShardParticipant);
+  if (shard !== undefined && termination !== "replicated")
+    throw new OptionError(
+      `${shard.name} is a replicated group, so any node must be able to finish its transactions. Use termination: "replicated".`,
     );
   const names = new Set<string>();
   for (const { name } of chosen.participants) {

@@ -1,6 +1,7 @@
 export * from "./errors.ts";
 export { type HashFunction, type HashOptions, type Key, murmur3 } from "./hash/key.ts";
 export { BoundedLoads, type BoundedLoadsOptions, type KeyMove } from "./load/bounded-loads.ts";
+export { type Candidate, placeReplicas } from "./load/replicas.ts";
 export * from "./migration/migration.ts";
 export * from "./migration/plan.ts";
 export type { Node, PlacedNode } from "./node.ts";

@@ -5,4 +5,6 @@ export type { Group, Groups } from "./groups/open-groups.ts";
 export type { StackOptions } from "./options.ts";
 export type { Part } from "./parts.ts";
 export type { Roster, RosterNode } from "./roster/roster.ts";
+export type { ShardsOptions } from "./shards/options.ts";
+export type { Shards } from "./shards/shard-set.ts";
 export { createStack, type Stack } from "./stack.ts";

@@ -216,6 +216,7 @@ export async function remove(pieces: Pieces, id: NodeId, wait: Wait): Promise<vo
   await checkMayLeave(pieces, id, [...copies.keys()], wait);
   // A removal cannot be cancelled, and the groups need their present majority for it.
   if (groups.all.length > 0 && roster.stateOf(id) === "member") await roster.confirm(wait);
+  if (roster.stateOf(id) === "member") for (const set of parts.shardSets) await set.checkLeaders(wait);
   // The node takes no more work, but keeps running, because the groups may need its vote.
   await roster.advance(id, "leaving");
   copies = await roster.confirm(wait);
@@ -224,12 +225,14 @@ export async function remove(pieces: Pieces, id: NodeId, wait: Wait): Promise<vo
     if (copies.has(id) && census.runsPart(id, name) !== false)
       for (const fetch of onRemove) await fetch(id, wait);
   // A group may begin meanwhile. No list is chosen without this node, so the last check misses none.
+  const names = (): string[] => [...groups.names, ...parts.shardSets.map(({ name }) => name)];
   let handled: ReadonlySet<string>;
   do {
-    handled = new Set(groups.names);
+    handled = new Set(names());
+    for (const set of parts.shardSets) await set.drain(id, wait);
     await groups.remove(id, wait);
     await checkMayLeave(pieces, id, [], wait);
-  } while (groups.names.some((name) => !handled.has(name)));
+  } while (names().some((name) => !handled.has(name)));
   await roster.advance(id, "removed");
   await roster.confirm(wait);
   if (copies.has(id)) roster.exchange(id).catch(() => {});

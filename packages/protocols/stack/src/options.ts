@@ -15,6 +15,8 @@ export interface StackOptions<Parts = Record<string, unknown>> {
   readonly founds: boolean;
   /** A function that opens each part. The parts open in this order. Keep their names in later releases. */
   readonly parts: { readonly [Name in keyof Parts]: (part: Part) => Parts[Name] | Promise<Parts[Name]> };
+  /** Nodes in one zone may fail together, so the replicas of a shard are spread over zones. Default: none. */
+  readonly zone?: string | undefined;
   /** Ends the wait of an empty folder for its peers. */
   readonly signal?: AbortSignal | undefined;
   /** Called once if this node finds that it was removed. After a restart, that is before `createStack` resolves. */
@@ -33,6 +35,10 @@ export const stackTable: OptionTable<StackOptions> = {
   },
   founds: { oneOf: [true, false] },
   parts: { is: [(parts) => areAll(parts, "function"), "map names to functions"] },
+  zone: {
+    default: null as never,
+    is: [(zone) => zone === null || isNodeId(zone), "be 1 to 64 characters of [A-Za-z0-9._-]"],
+  },
   signal: {
     default: null as never,
     is: [(signal) => signal === null || (isObject(signal) && "aborted" in signal), "be an AbortSignal"],

@@ -7,6 +7,9 @@ import type { OldData } from "./groups/old-data.ts";
 import type { Group } from "./groups/open-groups.ts";
 import type { Link } from "./link.ts";
 import type { Roster, StoredRoster } from "./roster/roster.ts";
+import { chooseShardsOptions, type ShardsOptions } from "./shards/options.ts";
+import { ShardSet, type Shards } from "./shards/shard-set.ts";
+import { SharedLogs } from "./shards/shared-logs.ts";
 
 /**
  * What the function of a part gets from the stack. The function must not wait for other nodes or for its own group, because a new
@@ -27,6 +30,14 @@ export interface Part {
     name: string,
     open: (voters: readonly NodeId[]) => Promise<Opened>,
   ): Promise<Opened>;
+  /**
+   * Opens a service whose replicas the stack places on the nodes, and moves as nodes come and go. Any node can call any shard. It
+   * waits here until all nodes run it. Throws like `group`, and `OptionError` if the service has begun with another `count`.
+   */
+  shards<Command, Result, Query, Answer, Event>(
+    name: string,
+    options: ShardsOptions<Command, Result, Query, Answer, Event>,
+  ): Promise<Shards<Command, Result, Query, Answer, Event>>;
   /** Like `group`, for a protocol whose members never change, such as a synod. */
   founders(name: string): Promise<Founders>;
   /**
@@ -75,7 +86,7 @@ export interface OpeningPart {
   /** The names that the part has passed to `group` and `founders`. */
   readonly names: string[];
   /** The groups that the stack must close. Undefined once it has begun to close them. */
-  groups: Group[] | undefined;
+  groups: (Group | ShardSet)[] | undefined;
   /** The groups whose founders the function waits for. */
   readonly awaited: Set<string>;
   readonly onJoin: Hook[];
@@ -98,10 +109,17 @@ async function disposeAll(values: readonly unknown[]): Promise<void> {
   if (failures.length > 0) throw failures[0];
 }
 
-function takeGroups(part: OpeningPart): Group[] {
+function takeGroups(part: OpeningPart): (Group | ShardSet)[] {
   const { groups = [] } = part;
   part.groups = undefined;
   return groups;
+}
+
+function otherCount(name: string, count: number | undefined): Error {
+  const call = count === undefined ? "part.group" : `part.shards and count: ${count}`;
+  return new OptionError(
+    `"${name}" has begun with ${call}, which cannot change. Keep that, or use another name.`,
+  );
 }
 
 /** Opens a node's parts. A part that waits for a new group, or fails after that, holds up neither the other parts nor the node. */
@@ -111,6 +129,9 @@ export class Parts implements AsyncDisposable {
   joinLimit: Pick<Wait, "timeoutMs"> | undefined;
   /** The longer time limits of slow hooks. Undefined unless a `join` repeats itself. */
   hookLimits: Map<Hook, Wait> | undefined;
+  /** The number of shards that this release wants for each sharded service. */
+  readonly shardCounts: Map<string, number> = new Map();
+  readonly #logs: SharedLogs;
   readonly #waiters: Set<() => void> = new Set();
   readonly #claimed: Set<string> = new Set();
   /** The names for which `founders` has resolved. */
@@ -122,6 +143,12 @@ export class Parts implements AsyncDisposable {
 
   constructor(context: PartsContext) {
     this.#context = context;
+    this.#logs = new SharedLogs(context.link.host);
+  }
+
+  /** The sharded services that are open. */
+  get shardSets(): ShardSet[] {
+    return this.running.flatMap(({ groups = [] }) => groups.filter((one) => one instanceof ShardSet));
   }
 
   /** The parts that have not failed. To the other nodes, a failed part looks like one that this release lacks. */
@@ -278,20 +305,52 @@ export class Parts implements AsyncDisposable {
           const voters = isInherited ? [] : await this.#votersOf(part, name);
           // A drop may have arrived during that wait.
           await oldData.beforeUse(name, destroyOld);
+          this.#checkCount(name, undefined);
           let group = await open(voters);
           if (this.#hasWrongVoters(name, group)) group = await group.destroy!().then(() => open([]));
           if (isInherited) await this.#inherit(name, group);
-          if (part.groups === undefined) {
-            await dispose(group);
-            throw signal.reason;
-          }
-          part.groups.push(group);
+          await this.#keep(part, group);
           if (part.failed === undefined) opened(name, group);
           return group;
         }),
+      shards: (name, options) =>
+        this.#call(part, name, () => this.#openShards(part, name, options as never)) as never,
       onJoin: (catchUp) => void part.onJoin.push(catchUp),
       onRemove: (fetch) => void part.onRemove.push(fetch),
     };
+  }
+
+  async #keep(part: OpeningPart, opened: Group | ShardSet): Promise<void> {
+    if (part.groups !== undefined) return void part.groups.push(opened);
+    await dispose(opened);
+    throw part.stopping.signal.reason;
+  }
+
+  /** Shards never begin without an agreement, because the nodes might have different counts. */
+  async #openShards(
+    part: OpeningPart,
+    name: string,
+    given: ShardsOptions<never, never, never, never, never>,
+  ): Promise<unknown> {
+    const { link, roster, founding, oldData } = this.#context;
+    const options = chooseShardsOptions(name, given);
+    this.shardCounts.set(name, options.count);
+    if (await founding.isInherited(name)) throw otherCount(name, undefined);
+    const founders = await this.#foundersOf(part, name);
+    await oldData.beforeUse(name);
+    const drops = founding.dropsOf(name);
+    this.#checkCount(name, options.count);
+    const logs = await this.#logs.open(options.log);
+    const set = await ShardSet.open({ host: link.host, roster, name, options, founders, drops, logs });
+    await this.#keep(part, set);
+    this.#withFounders.add(name);
+    part.onJoin.unshift((_, wait) => set.join(wait));
+    return set.handle;
+  }
+
+  #checkCount(name: string, count: number | undefined): void {
+    const [first] = this.#context.founding.standingOf(name).chosen ?? [];
+    if (first && first.shards !== count) throw otherCount(name, first.shards);
   }
 
   /** Claims the name for `work`. */
@@ -370,6 +429,10 @@ export class Parts implements AsyncDisposable {
     for (const { stopping } of this.all) stopping.abort(this.#context.link.closed.reason);
     this.wake();
     while (!this.all.every(({ hasEnded }) => hasEnded)) await this.#changed.promise;
-    await disposeAll([...this.all.flatMap(takeGroups), ...this.all.map(({ opened }) => opened?.value)]);
+    await disposeAll([
+      this.#logs,
+      ...this.all.flatMap(takeGroups),
+      ...this.all.map(({ opened }) => opened?.value),
+    ]);
   }
 }

@@ -32,7 +32,7 @@ export class Upkeep {
     const { link, roster, parts, census, founding } = this.#pieces;
     if (roster.idsOf("joining", "member", "leaving")[0] !== link.host.id) return;
     for (const group of parts.awaited)
-      if (census.missingFor(group).length === 0) await founding.propose(group);
+      if (census.missingFor(group).length === 0) await founding.propose(group, parts.shardCounts.get(group));
   });
   readonly #reconcile: () => void = oneAtATime(() => this.#pieces.groups.reconcile());
 

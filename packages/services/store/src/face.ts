@@ -14,6 +14,8 @@ import type { StoreLog } from "./node/group.ts";
 import { onlyGroupOf } from "./node/only-group.ts";
 import type { Store } from "./store.ts";
 
+export { placeReplicas } from "@coterie/hashing";
+export { hasLeftShard, noteLeftShard } from "@coterie/log-engine/internal";
 export type {
   Answer,
   Answers,
@@ -36,14 +38,12 @@ export type { KeyspaceSnapshot, KeyValue, Version } from "./core/keyspace/versio
 export { type Leased, type LeaseId, leaseFields, leaseIdOf, leaseOf } from "./core/lease-id.ts";
 /** The state machine of each group, for tools that inspect the groups, or fill a store with existing data. */
 export { Machine } from "./core/machine.ts";
-export { placeReplicas } from "./core/shards/placement.ts";
 export { type Kept, type StateLimits, stateLimits } from "./core/state.ts";
 export { isFullError } from "./errors.ts";
 export type { Base, Position } from "./node/base.ts";
 export { storeFloor } from "./node/floor.ts";
 export { type HeldGroup, heldGroupsOf, nextChangeOf } from "./node/held-groups.ts";
 export { type MakeMachine, openStore, type StoreLogOptions } from "./node/open.ts";
-export { hasLeftShard, noteLeftShard } from "./node/replicas/left-shards.ts";
 export { recoveredShards } from "./node/shards/recovered-shards.ts";
 export { type ShardView, shardNames, shardsOf } from "./node/shards/shard-views.ts";
 export { reserveKeys } from "./reserved-keys.ts";

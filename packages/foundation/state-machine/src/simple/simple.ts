@@ -2,6 +2,7 @@ import { atOnce, checkCallbacks } from "../callbacks.ts";
 import type { DigestRequest, DigestSteps } from "../digest.ts";
 import { OptionError } from "../errors.ts";
 import { asResultFailure, isThenable } from "../results.ts";
+import { otherKind, serviceMark } from "../service/mark.ts";
 import type { ByteCodec, LogPosition, StateMachine, Urgency } from "../state-machine.ts";
 import { piecesOf, values } from "../values/values.ts";
 import {
@@ -19,8 +20,18 @@ import { noteOf, readState, stateFrom, writeState } from "./simple-snapshot.ts";
 import { digestOf } from "./state-digest.ts";
 import { sampleAfter, textHash } from "./state-hash.ts";
 
+/** Adds a copy of the event to the change feed. */
+export type Emit<Event> = (event: Event) => void;
+
+/** The result of `stateMachine`. */
+export interface DefinedStateMachine<Command, Result, Query, Answer, Event>
+  extends StateMachine<Command, Result, Query, Answer> {
+  /** Never set. It only carries the type of the events. */
+  readonly eventType?: Event;
+}
+
 /** The options of `stateMachine`. */
-export interface SimpleStateMachine<State extends object, Command, Result, Query, Answer> {
+export interface SimpleStateMachine<State extends object, Command, Result, Query, Answer, Event = never> {
   /**
    * The state before the first command: an object that `apply` changes, such as a `Map`, or a function that returns such an
    * object. The state may contain the values that `values` supports. A field that a later release adds gets its initial value.
@@ -28,9 +39,21 @@ export interface SimpleStateMachine<State extends object, Command, Result, Query
   readonly initial: State | (() => State);
   /**
    * Changes the state and returns the result. Must be deterministic: no clock (use `at.time`), no randomness,
-   * no outside data. Return expected failures as results, because an error that `apply` throws stops the group.
+   * no outside data. Return expected failures as results, because an error that `apply` throws stops the group. `emit` adds an
+   * event to the change feed, if the group is a service.
    */
-  readonly apply: (state: State, command: Command, at: LogPosition) => Result;
+  readonly apply: (state: State, command: Command, at: LogPosition, emit: Emit<Event>) => Result;
+  /**
+   * Only for a service: returns the reason to refuse a command, or undefined. Must be deterministic, and must not change the state.
+   * `prepared` are the commands of undecided transactions. They may be applied later without another check, so refuse a command
+   * that conflicts with them.
+   */
+  readonly check?: (
+    state: State,
+    command: Command,
+    prepared: readonly Command[],
+    at: LogPosition,
+  ) => string | undefined | void;
   /** Reads the state without changing it. */
   readonly query?: (state: State, query: Query) => Answer;
   /** As in a `StateMachine`. */
@@ -48,13 +71,19 @@ export interface SimpleStateMachine<State extends object, Command, Result, Query
 }
 
 /** The options of `stateMachine`, whose functions may be asynchronous. */
-interface Parts<State extends object, Command, Result, Query, Answer>
+export interface Parts<State extends object, Command, Result, Query, Answer, Event = never>
   extends Omit<SimpleStateMachine<State, Command, Result, Query, Answer>, "apply" | "query"> {
   /**
    * Changes the state and returns the result, or a promise of it. Must be deterministic: no clock (use `at.time`), no randomness,
-   * no outside data. Return expected failures as plain data, because an error that `apply` throws stops the group.
+   * no outside data. Return expected failures as plain data, because an error that `apply` throws stops the group. `emit` adds an
+   * event to the change feed, if the group is a service.
    */
-  readonly apply: (state: State, command: Command, at: LogPosition) => Result | PromiseLike<Result>;
+  readonly apply: (
+    state: State,
+    command: Command,
+    at: LogPosition,
+    emit: Emit<Event>,
+  ) => Result | PromiseLike<Result>;
   /** Reads the state without changing it. */
   readonly query?: (state: State, query: Query) => Answer | PromiseLike<Answer>;
 }
@@ -62,6 +91,7 @@ interface Parts<State extends object, Command, Result, Query, Answer>
 const partNames: Readonly<Record<keyof SimpleStateMachine<object, never, never, never, never>, true>> = {
   initial: true,
   apply: true,
+  check: true,
   query: true,
   version: true,
   versionOf: true,
@@ -79,13 +109,23 @@ const checksMax = 1_024;
  * automatically, whatever their size. Several members may share the returned object, and each member still has its own state.
  * Throws `OptionError`, and `NotKeptError` if the initial state contains a value that a snapshot could not store.
  */
-export function stateMachine<State extends object, Command, Result, Query = null, Answer = undefined>(
-  parts: Parts<State, Command, Result, Query, Answer>,
-): StateMachine<Command, Result, Query, Answer> {
+export function stateMachine<
+  State extends object,
+  Command,
+  Result,
+  Query = null,
+  Answer = undefined,
+  Event = never,
+>(
+  parts: Parts<State, Command, Result, Query, Answer, Event>,
+): DefinedStateMachine<Command, Result, Query, Answer, Event> {
   checkCallbacks(parts);
   checkKeys(Object(parts));
   return new Simple(parts);
 }
+
+/** A group that is no service has no change feed. */
+const discard: Emit<unknown> = () => {};
 
 const snapshotAdvice =
   "Its snapshots hold only the state that apply gets, so all other data would be lost at a restart. Keep the data there.";
@@ -111,7 +151,7 @@ class Simple<State extends object, Command, Result, Query, Answer>
   readonly versionOf?: (command: Command) => number;
   readonly urgencyOf?: (command: Command) => Urgency | undefined;
   readonly digest?: () => string | number;
-  readonly #parts: Parts<State, Command, Result, Query, Answer>;
+  readonly #parts: Parts<State, Command, Result, Query, Answer, unknown>;
   readonly defaultDigest?: (request: DigestRequest) => DigestSteps;
   readonly restoresInPieces = true;
   readonly #initial: readonly Uint8Array[];
@@ -135,7 +175,7 @@ class Simple<State extends object, Command, Result, Query, Answer>
   /** The number of applied commands; Infinity when the state is no longer checked. */
   #applied = 0;
 
-  constructor(parts: Parts<State, Command, Result, Query, Answer>) {
+  constructor(parts: Parts<State, Command, Result, Query, Answer, unknown>) {
     this.#parts = parts;
     const { version = 0, versionOf, urgencyOf, digest } = parts;
     this.version = version;
@@ -160,7 +200,16 @@ class Simple<State extends object, Command, Result, Query, Answer>
     this.defaultDigest = (request) => this.#hash(`${version} ${initialFields}`, request);
   }
 
+  /** A service builds its own state machine from these options. */
+  get definition(): object {
+    return this.#parts;
+  }
+
   fresh(): StateMachine<Command, Result, Query, Answer> {
+    if (this.#parts.check)
+      throw new OptionError(
+        "Only a service calls check. Open this state machine with serveGroup or part.shards, or return its refusals from apply.",
+      );
     // The new state machine would not have them.
     const added = ["snapshot", "restore"].filter((key) => Object.hasOwn(this, key));
     if (added.length > 0)
@@ -188,7 +237,7 @@ class Simple<State extends object, Command, Result, Query, Answer>
     this.#lastCommand = command;
     // Unit tests in JavaScript often pass no position.
     this.#lastIndex = at?.index;
-    const result = this.#parts.apply(this.#state, command, at);
+    const result = this.#parts.apply(this.#state, command, at, discard);
     return isThenable(result) ? Promise.resolve(result).then(this.#finish) : this.#finish(result);
   }
 
@@ -260,6 +309,7 @@ class Simple<State extends object, Command, Result, Query, Answer>
     this.#unfinished = [];
     const { state, noted, isJson } = await readState(chunks);
     const initial = stateFrom(this.#initial);
+    if (serviceMark in state !== serviceMark in initial) throw otherKind(serviceMark in state);
     // A state without keys is stored as JSON, which has no objects without a prototype.
     if (noted && Object.getPrototypeOf(initial) === null) Object.setPrototypeOf(state, null);
     // Without a note, a missing field may be new or deleted, and deleted data must not return.
@@ -281,7 +331,7 @@ class Simple<State extends object, Command, Result, Query, Answer>
 }
 
 /** Copies a value, so that changes by the caller do not affect the state, and changes to the state do not affect the caller. */
-function copy<Value>(value: Value): Value {
+export function copy<Value>(value: Value): Value {
   if (typeof value !== "object" || value === null) {
     if (typeof value === "function" || typeof value === "symbol") piecesOf(value);
     return value;

@@ -56,11 +56,13 @@ export interface Promised {
 }
 
 /** The proposer's rule, once all nodes have promised: the latest accepted list, or else the folders that stay, if there are any. */
-export function listToPropose(promises: readonly Promised[]): List | undefined {
+export function listToPropose(promises: readonly Promised[], shards?: number): List | undefined {
   const [latest] = promises
     .flatMap(({ standing }) => standing.accepted ?? [])
     .sort((one, other) => compare(other.ballot, one.ballot));
-  const fresh = promises.flatMap(({ id, standing, stays }) => (stays ? [{ id, mark: standing.mark! }] : []));
+  const fresh = promises.flatMap(({ id, standing, stays }) =>
+    stays ? [{ id, mark: standing.mark!, ...(shards && { shards }) }] : [],
+  );
   return latest?.list ?? (fresh.length > 0 ? fresh : undefined);
 }
 

@@ -171,7 +171,7 @@ export class Founding {
   }
 
   /** Tries once to choose a list. Both phases need all nodes. */
-  async propose(group: string): Promise<void> {
+  async propose(group: string, shards: number | undefined): Promise<void> {
     const { host } = this.#link;
     const nodes = [host.id, ...this.#roster.peers()].sort();
     const ballot = { count: ++this.#count, by: `${host.id}.${processIdOf(host)}` };
@@ -180,6 +180,7 @@ export class Founding {
     if (promises === undefined) return;
     const list = listToPropose(
       nodes.map((id, at) => ({ id, standing: promises[at]!, stays: this.#roster.stays(id) })),
+      shards,
     );
     if (list !== undefined && (await this.#ask(nodes, { group, drops, ballot, list })))
       await this.learn(group, list, drops);

@@ -1,8 +1,11 @@
 // What the nodes store and send about groups.
 import type { NodeId } from "@coterie/ports";
 
-/** Folders, each with its node's id. An entry without a mark means the folder that has founded the cluster under that id. */
-export type List = readonly { readonly id: NodeId; readonly mark?: number }[];
+/**
+ * Folders, each with its node's id. An entry without a mark means the folder that has founded the cluster under that id. In the list
+ * of a sharded service, each entry has the number of shards, so that the nodes agree on it too.
+ */
+export type List = readonly { readonly id: NodeId; readonly mark?: number; readonly shards?: number }[];
 
 export interface Ballot {
   readonly count: number;

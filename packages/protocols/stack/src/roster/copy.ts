@@ -7,6 +7,7 @@ export type NodeState = (typeof states)[number];
 export interface Entry {
   id: NodeId;
   address: string;
+  zone?: string | undefined;
   state: NodeState;
 }
 
@@ -24,7 +25,7 @@ export interface Copy {
   mark?: number;
   /** The first folder that this one has met under each id, with its mark. */
   met?: readonly (readonly [NodeId, mark: number | null])[];
-  /** For each node, a count that rises with each new address. Old stored rosters lack it. */
+  /** For each node, a count that rises with each new address or zone. Old stored rosters lack it. */
   moves?: readonly (readonly [NodeId, count: number])[];
 }
 
@@ -34,18 +35,22 @@ export type Sent = Pick<Copy, "founders" | "nodes" | "moves">;
 /** One copy's word on where a node is. Without a count, `moves` is 0. */
 interface Location {
   readonly address: string;
+  readonly zone: string | undefined;
   readonly moves: number;
 }
 
+export const placeOf = ({ address, zone }: Pick<Entry, "address" | "zone">): string =>
+  zone === undefined ? address : `${address} ${zone}`;
+
 /** A node's own word always wins. Its count overtakes the other one, because an empty or restored folder may count too few moves. */
 function overtake(own: Location, other: Location): Location {
-  const moves = Math.max(1, own.moves, other.moves + Number(other.address !== own.address));
-  return { address: own.address, moves };
+  const moves = Math.max(1, own.moves, other.moves + Number(placeOf(other) !== placeOf(own)));
+  return { ...own, moves };
 }
 
 /** An address without a count never wins. A tie needs one winner everywhere: if that is the wrong one, its node overtakes it. */
 function later(known: Location, told: Location): Location {
-  const winsTie = told.moves === known.moves && told.moves > 0 && told.address > known.address;
+  const winsTie = told.moves === known.moves && told.moves > 0 && placeOf(told) > placeOf(known);
   return told.moves > known.moves || winsTie ? told : known;
 }
 
@@ -57,11 +62,13 @@ export function mergeEntries(own: Copy, self: NodeId, from: NodeId, sent: Sent):
     if (!own.nodes.some((node) => node.id === id)) own.nodes.push({ ...entry });
     const kept = own.nodes.find((node) => node.id === id)!;
     if (states.indexOf(entry.state) > states.indexOf(kept.state)) kept.state = entry.state;
-    const known = { address: kept.address, moves: ownMoves.get(id) ?? 0 };
-    const told = { address: entry.address, moves: sentMoves.get(id) ?? 0 };
-    const { address, moves } =
+    const known = { address: kept.address, zone: kept.zone, moves: ownMoves.get(id) ?? 0 };
+    const told = { address: entry.address, zone: entry.zone, moves: sentMoves.get(id) ?? 0 };
+    const { address, zone, moves } =
       id === from ? overtake(told, known) : id === self ? overtake(known, told) : later(known, told);
     kept.address = address;
+    if (zone === undefined) delete kept.zone;
+    else kept.zone = zone;
     if (moves > 0) ownMoves.set(id, moves);
   }
   own.moves = [...ownMoves];

@@ -5,11 +5,12 @@ import { type JsonFile, openJsonFile } from "../json-file.ts";
 import type { Link } from "../link.ts";
 import { quickCall } from "../methods.ts";
 import { Claim, claimingCopy, isClaiming, noteFolder } from "./claim.ts";
-import { type Copy, type Entry, mergeEntries, type NodeState, type Sent } from "./copy.ts";
+import { type Copy, type Entry, mergeEntries, type NodeState, placeOf, type Sent } from "./copy.ts";
 
 export interface RosterNode {
   readonly id: NodeId;
   readonly address: string;
+  readonly zone?: string | undefined;
   readonly state: "joining" | "member" | "leaving" | "removed";
 }
 
@@ -34,6 +35,7 @@ export interface Roster {
 interface Options {
   readonly addresses: Readonly<Record<NodeId, string>>;
   readonly founds: boolean;
+  readonly zone?: string | undefined;
   readonly signal?: AbortSignal | undefined;
   readonly onRemoved?: (() => void) | undefined;
 }
@@ -119,11 +121,14 @@ export class StoredRoster implements Roster {
     host.fail(new MembershipError(text));
   }
 
-  /** Stores this node's present address. */
+  /** Stores this node's present address and zone. */
   #enter(): Promise<void> {
     const { id } = this.#link.host;
     const address = this.#options.addresses[id]!;
-    return this.#merge(id, { ...this.#own, nodes: [{ id, address, state: "joining" }] });
+    return this.#merge(id, {
+      ...this.#own,
+      nodes: [{ id, address, zone: this.#options.zone, state: "joining" }],
+    });
   }
 
   get isClaiming(): boolean {
@@ -221,8 +226,8 @@ export class StoredRoster implements Roster {
     const moves = new Map(this.#own.moves);
     return this.#own.nodes
       .map(
-        ({ id, state, address }) =>
-          `${id} ${state} ${moves.get(id)} ${(moves.has(id) || pair.includes(id)) && address}`,
+        ({ id, state, ...place }) =>
+          `${id} ${state} ${moves.get(id)} ${(moves.has(id) || pair.includes(id)) && placeOf(place)}`,
       )
       .sort();
   }

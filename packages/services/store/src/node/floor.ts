@@ -1,9 +1,9 @@
 import { type FollowedLog, presumeVersion } from "@coterie/log-engine";
+import type { Changeable } from "@coterie/log-engine/internal";
 import type { Clock, Wait } from "@coterie/ports";
 import { VersionFloor } from "@coterie/service-kit/internal";
 import type { Command, Query, Result } from "../core/commands.ts";
 import type { StoreMachine } from "../core/machine.ts";
-import type { Changeable } from "./replicas/voters.ts";
 
 /** The version that every member has, even one that is down. With shards, it is one higher. */
 export const storeFloor = 6;

@@ -6,6 +6,7 @@ import {
   type ReadOptions,
   StoppedError,
 } from "@coterie/log-engine";
+import { type Changeable, isChangeable } from "@coterie/log-engine/internal";
 import type { Host } from "@coterie/node-kit";
 import type { Wait } from "@coterie/ports";
 import { LogClock, rethrowAfter } from "@coterie/service-kit/internal";
@@ -19,7 +20,6 @@ import type { State } from "../core/state.ts";
 import type { Base, Position } from "./base.ts";
 import { Floor, type FloorParts } from "./floor.ts";
 import { RecentRevisions } from "./recent-revisions.ts";
-import { type Changeable, isChangeable } from "./replicas/voters.ts";
 import { type FollowOptions, GroupPosition } from "./watches/group-position.ts";
 import { SleepingWatches } from "./watches/sleeping-watches.ts";
 

@@ -1,11 +1,11 @@
 // A state on a simulated disk, with no log that could repair it.
 import assert from "node:assert/strict";
+import { hasLeftShard, noteLeftShard } from "@coterie/log-engine/internal";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { Machine } from "../../src/core/machine.ts";
 import { stateLimits } from "../../src/core/state.ts";
 import { DiskMachine } from "../../src/node/disk/disk-machine.ts";
-import { hasLeftShard, noteLeftShard } from "../../src/node/replicas/left-shards.ts";
 import { change } from "../support/varied.ts";
 
 const countOf = (machine) => Number(machine.state.keyspace.get("count")?.value ?? 0);

@@ -1,3 +1,4 @@
+import { placeReplicas } from "@coterie/hashing";
 import test from "ava";
 import { compact } from "../../src/core/encoding/codec.ts";
 import { headOf } from "../../src/core/encoding/snapshot.ts";
@@ -6,7 +7,6 @@ import { MemoryVersionStore } from "../../src/core/keyspace/version-store.ts";
 import { Machine } from "../../src/core/machine.ts";
 import { extentOf, moveOffHotShard, nextMove } from "../../src/core/shards/balance.ts";
 import { OwnedRanges } from "../../src/core/shards/owned-ranges.ts";
-import { placeReplicas } from "../../src/core/shards/placement.ts";
 import { State, stateLimits } from "../../src/core/state.ts";
 
 const put = (keys, value = "", lease = 0) => ({

@@ -1,11 +1,11 @@
 // What the leader of a shard does by itself: it moves replicas, keys and the leadership.
 import { deepEqual, equal, ok } from "node:assert/strict";
+import { placeReplicas } from "@coterie/hashing";
 import { forEachSeed } from "@coterie/log-engine/test/draws";
 import { sleep } from "@coterie/simulation/test/waiting";
 import { ManualClock } from "@coterie/test-support";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { placeReplicas } from "../../src/core/shards/placement.ts";
 import { ReplicaPlacement } from "../../src/node/replicas/replica-placement.ts";
 import { Balancer } from "../../src/node/shards/balancer.ts";
 import { LeaderColocation } from "../../src/node/shards/leader-colocation.ts";

@@ -1,9 +1,9 @@
+import { noteLeftShard } from "@coterie/log-engine/internal";
 import { calmRaft } from "@coterie/raft/test/calm-raft";
 import { World } from "@coterie/simulation";
 import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { createStore } from "../../src/index.ts";
-import { noteLeftShard } from "../../src/node/replicas/left-shards.ts";
 import { run } from "../support/run.ts";
 
 test("a store grows from one first voter to three replicas, and nodes without a vote follow it to other nodes", async (t) => {

@@ -1,8 +1,8 @@
+import { placeReplicas } from "@coterie/hashing";
 import test from "ava";
 import * as fc from "fast-check";
 import { isListing, type Query } from "../../src/core/commands.ts";
 import { common, contains, keysWithPrefix } from "../../src/core/key-range.ts";
-import { placeReplicas } from "../../src/core/shards/placement.ts";
 
 const groups = Array.from({ length: 12 }, (_, i) => `group ${i}`);
 const node = (id: string) => ({ id, zone: id[0]! });

@@ -1,10 +1,10 @@
+import { hasLeft } from "@coterie/log-engine/internal";
 import test from "ava";
 import type { Command, Operation } from "../../src/core/commands.ts";
 import { allKeys, oneKey } from "../../src/core/key-range.ts";
 import { moveOffHotShard, nextMove, withNeighbours } from "../../src/core/shards/balance.ts";
 import { OwnedRanges } from "../../src/core/shards/owned-ranges.ts";
 import { State, stateLimits } from "../../src/core/state.ts";
-import { hasLeft } from "../../src/node/replicas/voters.ts";
 
 const limits = { ...stateLimits, givenKeysMax: 80, givenBytesMax: 80_000, rangesMax: 100 };
 const pieceBytes = 5_000;

@@ -10,6 +10,14 @@ import {
   type ReadOptions,
   type ReplicatedLog,
 } from "@coterie/log-engine";
+import {
+  type Changeable,
+  isChangeable,
+  isVoter,
+  type ReportedMembers,
+  settledAt,
+  votersOf,
+} from "@coterie/log-engine/internal";
 import { BusyError, type Host, Patience, TimeoutError } from "@coterie/node-kit";
 import type { NodeId, Wait } from "@coterie/ports";
 import type { ByteCodec, LogPosition, StateMachine, Urgency } from "@coterie/state-machine";
@@ -24,14 +32,6 @@ import type { State } from "../../core/state.ts";
 import type { Group } from "../group.ts";
 import { batchBytes, type Cost, costOf, tooCostly } from "../request-costs.ts";
 import { SharedHistory } from "./shared-history.ts";
-import {
-  type Changeable,
-  isChangeable,
-  isVoter,
-  type ReportedMembers,
-  settledAt,
-  votersOf,
-} from "./voters.ts";
 
 // Nodes without a replica of a shard follow a summary of the shard, which each command updates. They send requests for keys to
 // the shard's members. The field names of these messages are part of the protocol.

@@ -1,11 +1,10 @@
+import { type Candidate, placeReplicas } from "@coterie/hashing";
+import { type Changeable, ReplicaMoves } from "@coterie/log-engine/internal";
 import type { Host } from "@coterie/node-kit";
 import { syncResult } from "@coterie/options";
 import type { Cancel } from "@coterie/ports";
-import { changeMembers, type MemberChange } from "@coterie/service-kit/internal";
-import { type Candidate, placeReplicas } from "../../core/shards/placement.ts";
 import { StoreOptionError } from "../../errors.ts";
 import type { ShardReplica } from "./shard-replica.ts";
-import { type Changeable, nextToLeave } from "./voters.ts";
 
 /** The nodes that may hold shards, and the number of replicas of each shard. */
 export interface PlacementPlan {
@@ -18,7 +17,6 @@ const updateEveryMs = 250;
 const steadyMs = 5_000;
 /** How much time a member has to finish its own calls before it is removed from a shard. */
 const noticeMs = 2_000;
-const changeMs = 120_000;
 
 /** Moves the replicas of the shards that this node leads to the planned nodes, one member at a time. */
 export class ReplicaPlacement {
@@ -29,12 +27,9 @@ export class ReplicaPlacement {
   #nodes: readonly Candidate[] = [];
   #changedAt = 0;
   #placement: readonly (readonly string[])[] | undefined;
-  /** For each shard, the next member to be removed (`what`), and when its removal was decided. */
-  readonly #notices: WeakMap<Changeable, { readonly what: string; readonly at: number }> = new WeakMap();
+  readonly #moves: ReplicaMoves;
   /** For each shard, the log index of the latest membership change that the removed nodes have learned of. */
   readonly #notified: Map<ShardReplica, number> = new Map();
-  /** For each shard that this node must hand over, the index of the entry that shows which members respond. */
-  readonly #probes: WeakMap<Changeable, number> = new WeakMap();
   #isMoving = false;
   /** The latest step, and the nodes that were planned for its shard when it began. */
   #running: { readonly shard: number; readonly wanted: string; readonly stop: AbortController } | undefined;
@@ -51,6 +46,8 @@ export class ReplicaPlacement {
     this.#replicas = replicas;
     this.#names = names;
     this.#plan = plan;
+    const addressOf = (id: string): string | undefined => this.#nodes.find((node) => node.id === id)?.address;
+    this.#moves = new ReplicaMoves({ id: host.id, clock: host.clock, noticeMs, addressOf });
     this.#update();
   }
 
@@ -89,7 +86,8 @@ export class ReplicaPlacement {
       const [wanted, stop] = [this.#placement![i]!, new AbortController()];
       this.#running = { shard: i, wanted: String(wanted), stop };
       // This fails if this node is no longer the leader, or if others do not respond. The next update tries again.
-      await this.#step(replica, log, wanted, stop.signal)
+      await this.#moves
+        .step({ log, planned: wanted, tick: () => replica.propose({ type: "tick" }) }, stop.signal)
         .then(() => this.#notify(replica, log))
         .catch(() => {});
     }
@@ -103,71 +101,8 @@ export class ReplicaPlacement {
     this.#notified.set(replica, membersIndex);
   }
 
-  /** Makes the next membership change, if one is needed. A leader that must leave first hands over to a voter that stays. */
-  async #step(
-    replica: ShardReplica,
-    log: Changeable,
-    wanted: readonly string[],
-    signal: AbortSignal,
-  ): Promise<void> {
-    const staying = log.status().voters.filter((id) => wanted.includes(id));
-    if (!wanted.includes(this.#host.id) && staying.length > 0) {
-      const successor = await this.#successor(replica, log, staying);
-      if (successor !== undefined) return log.transferLeadership(successor, { timeoutMs: changeMs, signal });
-    }
-    const change = this.#next(log, wanted);
-    const addressOf = (id: string): string | undefined => this.#nodes.find((node) => node.id === id)?.address;
-    if (change) await changeMembers(log, change, { timeoutMs: changeMs, signal, addressOf });
-  }
-
-  /** Writes wait during a transfer, so only a member that has acknowledged a new entry may take over. */
-  async #successor(
-    replica: ShardReplica,
-    log: Changeable,
-    staying: readonly string[],
-  ): Promise<string | undefined> {
-    if (!this.#probes.has(log)) {
-      await replica.propose({ type: "tick" });
-      this.#probes.set(log, log.status().commitIndex);
-    }
-    const furthest = furthestOf(log, staying);
-    if (log.inspect && log.inspect().matchIndex(furthest) < this.#probes.get(log)!) return undefined;
-    this.#probes.delete(log);
-    return furthest;
-  }
-
-  #next(log: Changeable, wanted: readonly string[]): MemberChange | undefined {
-    const { voters, learners } = log.status();
-    // Learners that are no longer planned as members are removed first.
-    const unwanted = learners.find((id) => !wanted.includes(id));
-    if (unwanted !== undefined) return { type: "remove", node: unwanted };
-    const joining = wanted.find((id) => !voters.includes(id));
-    if (joining !== undefined && !learners.includes(joining)) return { type: "add", node: joining };
-    const leaving = nextToLeave(log, wanted);
-    // A leader that removed itself would not learn the results of its last writes. It hands over to the new voter instead.
-    if (leaving === undefined || leaving === this.#host.id)
-      return joining === undefined ? undefined : { type: "promote", node: joining };
-    if (!this.#hasNotice(log, leaving)) return undefined;
-    return joining === undefined ? { type: "remove", node: leaving } : { type: "replace", leaving, joining };
-  }
-
-  #hasNotice(log: Changeable, leaving: string): boolean {
-    const now = this.#host.clock.now();
-    const what = `${leaving} after ${log.status().membersIndex}`;
-    const notice = this.#notices.get(log);
-    if (notice?.what === what) return now - notice.at >= noticeMs;
-    this.#notices.set(log, { what, at: now });
-    return false;
-  }
-
   close(): void {
     this.#isClosed = true;
     this.#cancel();
   }
-}
-
-/** The member with the most complete log, because calls wait until the new leader has the whole log. */
-function furthestOf(log: Changeable, members: readonly string[]): string {
-  const matchOf = (id: string): number => log.inspect?.().matchIndex(id) ?? 0;
-  return members.reduce((best, id) => (matchOf(id) > matchOf(best) ? id : best));
 }

@@ -4,6 +4,15 @@ import {
   TimeoutError as LogTimeoutError,
   type ReadOptions,
 } from "@coterie/log-engine";
+import {
+  type Changeable,
+  hasLeft,
+  isVoter,
+  nextToLeave,
+  noteLeftShard,
+  settledAt,
+  votersOf,
+} from "@coterie/log-engine/internal";
 import { type Host, TimeoutError } from "@coterie/node-kit";
 import type { NodeId, Wait } from "@coterie/ports";
 import type { Command, Query, Result, Transaction } from "../../core/commands.ts";
@@ -15,10 +24,8 @@ import type { History, ShardSummary } from "../../core/shards/shard-summary.ts";
 import type { State } from "../../core/state.ts";
 import { Group, type GroupParts } from "../group.ts";
 import { type Cost, costOf } from "../request-costs.ts";
-import { noteLeftShard } from "./left-shards.ts";
 import { openLinks, RemoteShard, type Service, serveRemoteShards } from "./remote-shard.ts";
 import { RunningCalls } from "./running-calls.ts";
-import { type Changeable, hasLeft, isVoter, nextToLeave, settledAt, votersOf } from "./voters.ts";
 
 /** A replica without a leader for this long asks other nodes whether it is still a member. */
 const leaderlessMs = 1_000;

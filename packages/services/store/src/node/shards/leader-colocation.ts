@@ -1,7 +1,7 @@
+import type { Changeable } from "@coterie/log-engine/internal";
 import type { Host } from "@coterie/node-kit";
 import type { Cancel, NodeId } from "@coterie/ports";
 import type { ShardReplica } from "../replicas/shard-replica.ts";
-import type { Changeable } from "../replicas/voters.ts";
 
 const lookEveryMs = 500;
 /** After a transfer, this node leaves the shard's leadership alone for this long. A transfer delays the shard's writes. */

@@ -1,5 +1,6 @@
-import type { Consensus, LogStatus } from "@coterie/log-engine";
 import type { NodeId } from "@coterie/ports";
+import type { Consensus } from "../consensus.ts";
+import type { LogStatus } from "../replicated-log.ts";
 
 interface Log {
   status(): LogStatus;

@@ -1,4 +1,4 @@
-import { Rendezvous } from "@coterie/hashing";
+import { Rendezvous } from "../strategies/rendezvous.ts";
 
 /** A node that can hold replicas. */
 export interface Candidate {

@@ -1,0 +1,124 @@
+import { Deadline, type Host, sleep } from "@coterie/node-kit";
+import type { Wait } from "@coterie/ports";
+import { encodePooled, values } from "@coterie/state-machine";
+import {
+  type PreparedEntry,
+  type ServiceCommand,
+  type ServiceOutcome,
+  type ServiceQuery,
+  type ShardAccess,
+  sessionLimits,
+} from "@coterie/state-machine/internal";
+import { BusyError, CommandTooLargeError, MemberRefusedError, MembersBehindError } from "../errors.ts";
+import { nothing } from "../follow/serving/serving.ts";
+import { ServiceRequest_Kind as Kind } from "../gen/service.ts";
+import { Session } from "../node/proposals/session.ts";
+import type { Request, Route } from "./route.ts";
+
+/** The time limit of a call that sets none. */
+const defaultMs = 10_000;
+const pending = { pendingMax: 65_536, pendingBytesMax: 256 * 1024 * 1024 };
+const body = values<never>();
+
+/** The errors that a caller gets as their own classes, by the ends of their codes. */
+const knownErrors: readonly (readonly [string, { readonly prototype: Error }])[] = [
+  ["_BUSY", BusyError],
+  ["_COMMAND_TOO_LARGE", CommandTooLargeError],
+  ["_MEMBERS_BEHIND", MembersBehindError],
+];
+
+/** Calls one shard. Commands go through a session, so that each takes effect once, however often the route sends it. */
+export class ShardClient implements ShardAccess {
+  readonly name: string;
+  readonly preparedHere: () => Promise<readonly PreparedEntry[]>;
+  readonly #host: Host;
+  readonly #route: Route;
+  #session: Session<ServiceCommand, ServiceOutcome> | undefined;
+  #opening: Promise<void> | undefined;
+
+  constructor(host: Host, name: string, route: Route, preparedHere: ShardClient["preparedHere"]) {
+    this.name = name;
+    this.preparedHere = preparedHere;
+    this.#host = host;
+    this.#route = route;
+  }
+
+  async propose(command: ServiceCommand, wait: Wait = {}): Promise<ServiceOutcome> {
+    if (command.op !== "apply" && command.op !== "prepare")
+      return this.#send({ kind: Kind.COMMAND, body: encodePooled(command) }, wait);
+    const deadline = new Deadline(this.#host.clock, wait, defaultMs);
+    // The caller may change the command while it waits for a session.
+    const encoded = encodePooled(command);
+    for (let left: Wait = { signal: wait.signal, timeoutMs: deadline.timeoutMs }; ; left = deadline.left) {
+      const session = this.#session;
+      try {
+        if (session) return await session.propose(encoded as never, left);
+        await this.#awaitSession(deadline);
+      } catch (error) {
+        if (
+          !(error instanceof MemberRefusedError) ||
+          !/_(SESSION_EXPIRED|ANSWER_FORGOTTEN)$/.test(error.reason)
+        )
+          throw error;
+        if (this.#session === session) this.#session = undefined;
+        // Otherwise the session had ended before it got this command.
+        if (error.mayCommit) throw error;
+      }
+    }
+  }
+
+  /** All callers share one attempt, and a caller with time left begins the next. */
+  async #awaitSession(deadline: Deadline): Promise<void> {
+    this.#opening ??= this.#send<number>({ kind: Kind.OPEN_SESSION, body: nothing }, {})
+      .then((id) => void (this.#session = this.#sessionOf(id)))
+      .finally(() => (this.#opening = undefined));
+    try {
+      await deadline.race(this.#opening, "");
+    } catch (error) {
+      const { signal, timeoutMs } = deadline.left;
+      if (signal?.aborted || (error as Error).name !== "TimeoutError") throw error;
+      if (timeoutMs === 0) throw this.#route.timedOut("A proposal", deadline.timeoutMs, false);
+    }
+  }
+
+  #sessionOf(id: number): Session<ServiceCommand, ServiceOutcome> {
+    return new Session(id, {
+      encode: (encoded) => encoded as never,
+      propose: (encoded, options) =>
+        this.#send({ kind: Kind.COMMAND, body: encoded, once: options.once }, options),
+      // The log ends idle sessions.
+      close: async () => {},
+      clock: this.#host.clock,
+      limits: { ...pending, timeoutMs: defaultMs },
+      answersMax: sessionLimits().answersMax,
+      busy: (what) => new BusyError(what),
+      timedOut: (timeoutMs, mayCommit = false) => this.#route.timedOut("A proposal", timeoutMs, mayCommit),
+    });
+  }
+
+  async read(query: ServiceQuery, wait: Wait = {}): Promise<unknown> {
+    return this.#send(
+      { kind: query.op === "events" ? Kind.POLL : Kind.QUERY, body: encodePooled(query) },
+      wait,
+    );
+  }
+
+  #send<Value>(request: Request, wait: Wait): Promise<Value> {
+    return this.#route.send(request, wait, wait.timeoutMs ?? defaultMs).then(body.decode, rethrowAsKnown);
+  }
+
+  pause(ms: number, signal?: AbortSignal): Promise<void> {
+    return sleep(this.#host.clock, ms * this.#host.random.float(), signal);
+  }
+
+  now(): number {
+    return this.#host.clock.now();
+  }
+}
+
+function rethrowAsKnown(error: unknown): never {
+  if (!(error instanceof MemberRefusedError) || error.mayCommit) throw error;
+  const [, Known] = knownErrors.find(([end]) => error.reason.endsWith(end)) ?? [];
+  if (Known === undefined) throw error;
+  throw Object.assign(Reflect.construct(Known as never, ["", []]) as Error, { message: error.message });
+}

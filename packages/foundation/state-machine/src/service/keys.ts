@@ -1,0 +1,45 @@
+// Idempotency keys. A key has one outcome until it expires, and is never dropped early.
+import type { Key, ServiceLimits, ServiceOutcome } from "./messages.ts";
+
+export interface Keys {
+  /** In the order in which they were stored. */
+  readonly stored: Map<string, readonly [fingerprint: number, expiresAt: number, ServiceOutcome]>;
+  /** The log time of the next search for expired keys. */
+  sweepAt: number;
+}
+
+/** Each search first walks over the holes that earlier deletions have left in the map, so it must be rare. */
+const sweepMs = 1_000;
+
+export function expireKeys(keys: Keys, time: number): void {
+  if (time < keys.sweepAt || keys.stored.size === 0) return;
+  keys.sweepAt = time + sweepMs;
+  for (const [key, [, expiresAt]] of keys.stored) {
+    if (expiresAt > time) return;
+    keys.stored.delete(key);
+  }
+}
+
+/** The outcome of a command whose key is in use or has no room. Undefined if the command may run. `held`: the prepared keys. */
+export function outcomeOfKey(
+  { stored }: Keys,
+  held: readonly Key[],
+  [key, fingerprint]: Key,
+  [, keysMax]: ServiceLimits,
+): ServiceOutcome | undefined {
+  const found = stored.get(key);
+  if (found) return found[0] === fingerprint ? found[2] : { is: "reused" };
+  const holder = held.find(([other]) => other === key);
+  if (holder) return { is: holder[1] === fingerprint ? "held" : "reused" };
+  return stored.size + held.length >= keysMax ? { is: "full" } : undefined;
+}
+
+export function storeKey(
+  { stored }: Keys,
+  [key, fingerprint]: Key,
+  outcome: ServiceOutcome,
+  time: number,
+  [keyTimeoutMs]: ServiceLimits,
+): void {
+  stored.set(key, [fingerprint, time + keyTimeoutMs, outcome]);
+}

@@ -1,0 +1,188 @@
+// The state machine of a service. It stores idempotency keys, prepared transactions and events next to the user's state, so that
+// snapshots, digests and moves cover them.
+import { refuseAsync } from "@coterie/options";
+import { atOnce } from "../callbacks.ts";
+import { OptionError } from "../errors.ts";
+import { isThenable } from "../results.ts";
+import { copy, type Parts, stateMachine } from "../simple/simple.ts";
+import type { ByteCodec, LogPosition, StateMachine } from "../state-machine.ts";
+import { joined, piecesOf, values } from "../values/values.ts";
+import { addEvent, emptyFeed, eventsAfter, type Feed, lastPosition } from "./feed.ts";
+import { expireKeys, type Keys, outcomeOfKey, storeKey } from "./keys.ts";
+import { otherKind, serviceMark } from "./mark.ts";
+import type { Key, ServiceCommand, ServiceLimits, ServiceOutcome, ServiceQuery } from "./messages.ts";
+
+export type ServiceMachine = StateMachine<ServiceCommand, ServiceOutcome, ServiceQuery, unknown>;
+type Definition = Parts<object, unknown, unknown, unknown, unknown, unknown>;
+type Prepare = Extract<ServiceCommand, { op: "prepare" }>;
+
+/** Field names are part of the stored format. */
+interface State {
+  readonly [serviceMark]: 1;
+  readonly state: object;
+  readonly keys: Keys;
+  readonly prepared: Map<string, Pick<Prepare, "commands" | "key" | "participants">>;
+  readonly feed: Feed;
+}
+
+/** Neither `values()` nor `json()` decodes bytes that begin like this. */
+const head = /* @__PURE__ */ Uint8Array.of(0x1f, 0xfe);
+
+/** The codec of a service's log entries. */
+export const serviceCommands: ByteCodec<ServiceCommand> = {
+  encode: (command) => joined([head, ...piecesOf(command)]),
+  decode(bytes) {
+    if (bytes[0] !== head[0] || bytes[1] !== head[1]) throw otherKind(false);
+    return values<ServiceCommand>().decode(bytes.subarray(head.length));
+  },
+};
+
+/** `machine` must be a result of `stateMachine`. `onEvent` is called for each new event. Throws `OptionError`. */
+export function serviceMachine(machine: object, onEvent: () => void = () => {}): ServiceMachine {
+  const user = definitionOf(machine);
+  const { initial, version = 0, versionOf, urgencyOf, digest } = user;
+  return stateMachine<State, ServiceCommand, ServiceOutcome, ServiceQuery, unknown>({
+    initial: () => ({
+      [serviceMark]: 1,
+      state: typeof initial === "function" ? initial() : initial,
+      keys: { stored: new Map(), sweepAt: 0 },
+      prepared: new Map(),
+      feed: emptyFeed(),
+    }),
+    commands: serviceCommands,
+    apply: (state, command, at) => new Step(user, state, at, command.limits!, onEvent).run(command),
+    query: (state, query) => answer(user, state, query),
+    version,
+    ...(versionOf && {
+      versionOf: (command) =>
+        commandsIn(command).reduce<number>((most, one) => Math.max(most, versionOf(one) || 0), 0),
+    }),
+    // The end of a transaction frees what other commands wait for.
+    urgencyOf: (command) =>
+      command.op === "apply"
+        ? urgencyOf?.(command.command)
+        : command.op === "prepare"
+          ? undefined
+          : "in-order",
+    ...(digest && {
+      digest: ({ state, keys, prepared, feed }) =>
+        `${atOnce("digest", digest(state))} ${keys.stored.size} ${prepared.size} ${lastPosition(feed)}`,
+    }),
+  });
+}
+
+function definitionOf(machine: object): Definition {
+  const { definition } = Object(machine) as { readonly definition?: Definition };
+  if (typeof definition?.apply !== "function")
+    throw new OptionError("A service needs the result of stateMachine(), and keeps its state in memory.");
+  if (definition.commands || definition.results)
+    throw new OptionError("A service encodes commands and results with values(). Leave out these options.");
+  refuseAsync("A service's apply", definition.apply, OptionError);
+  refuseAsync("A service's check", definition.check, OptionError);
+  return definition;
+}
+
+function commandsIn(command: ServiceCommand): readonly unknown[] {
+  return command.op === "apply" ? [command.command] : command.op === "prepare" ? command.commands : [];
+}
+
+/** Applies one log entry. */
+class Step {
+  readonly #user: Definition;
+  readonly #state: State;
+  readonly #at: LogPosition;
+  readonly #limits: ServiceLimits;
+  readonly #onEvent: () => void;
+
+  constructor(user: Definition, state: State, at: LogPosition, limits: ServiceLimits, onEvent: () => void) {
+    this.#user = user;
+    this.#state = state;
+    this.#at = at;
+    this.#limits = limits;
+    this.#onEvent = onEvent;
+  }
+
+  run(command: ServiceCommand): ServiceOutcome {
+    const { keys, prepared } = this.#state;
+    expireKeys(keys, this.#at.time);
+    if (command.op === "tick") return { is: "applied" };
+    if (command.op !== "apply" && command.op !== "prepare")
+      return this.#end(command.id, command.op === "commit");
+    const { key } = command;
+    const held = (): Key[] => [...prepared.values()].flatMap((one) => (one.key ? [one.key] : []));
+    const known = key && outcomeOfKey(keys, held(), key, this.#limits);
+    if (known) return known;
+    // A refusal is stored too, or a slower attempt with this key could still take effect.
+    const refusal = this.#check(commandsIn(command));
+    if (refusal) return this.#store(key, refusal);
+    if (command.op === "apply") return this.#store(key, outcomeOf(this.#apply(command.command)));
+    const { id, commands, participants } = command;
+    prepared.set(id, { commands, participants, ...(key && { key }) });
+    return { is: "prepared" };
+  }
+
+  /** To each command of a transaction, the earlier ones count as prepared. */
+  #check(commands: readonly unknown[]): ServiceOutcome | undefined {
+    const { check } = this.#user;
+    if (check === undefined) return undefined;
+    const prepared: unknown[] = [];
+    for (const one of this.#state.prepared.values())
+      for (const command of one.commands) prepared.push(command);
+    for (const command of commands) {
+      const reason: unknown = atOnce("check", check(this.#state.state, command, prepared, this.#at));
+      if (reason !== undefined && reason !== null) return { is: "refused", reason: String(reason) };
+      prepared.push(command);
+    }
+    return undefined;
+  }
+
+  #apply(command: unknown): unknown {
+    const emit = (event: unknown): void => {
+      addEvent(this.#state.feed, copy(event), this.#at, this.#limits[2]);
+      this.#onEvent();
+    };
+    return atOnce("apply", this.#user.apply(this.#state.state, command, this.#at, emit));
+  }
+
+  /** An unknown transaction has ended already. */
+  #end(id: string, commits: boolean): ServiceOutcome {
+    const found = this.#state.prepared.get(id);
+    this.#state.prepared.delete(id);
+    if (found === undefined || !commits) return { is: "applied" };
+    for (const command of found.commands) this.#apply(command);
+    return this.#store(found.key, { is: "applied" });
+  }
+
+  #store(key: Key | undefined, outcome: ServiceOutcome): ServiceOutcome {
+    if (key) storeKey(this.#state.keys, key, outcome, this.#at.time, this.#limits);
+    return outcome;
+  }
+}
+
+/** Copies the result, because it may be a part of the state, which later commands change. */
+function outcomeOf(result: unknown): ServiceOutcome {
+  try {
+    return { is: "applied", result: copy(result) };
+  } catch (error) {
+    return { is: "not-kept", reason: (error as Error).message };
+  }
+}
+
+function answer(user: Definition, { state, prepared, feed }: State, query: ServiceQuery): unknown {
+  switch (query.op) {
+    case "read": {
+      if (user.query === undefined)
+        throw new TypeError("This state machine cannot be queried: pass query to stateMachine.");
+      const [found, position] = [user.query(state, query.query), lastPosition(feed)];
+      return isThenable(found)
+        ? found.then((value) => ({ answer: value, position }))
+        : { answer: found, position };
+    }
+    case "events":
+      return eventsAfter(feed, query.after);
+    case "prepared":
+      return Array.from(prepared, ([transaction, { participants }]) => ({ transaction, participants }));
+    case "holds":
+      return prepared.has(query.id) || [...prepared.values()].some(({ key }) => key && key[0] === query.key);
+  }
+}

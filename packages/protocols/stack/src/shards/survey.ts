@@ -1,0 +1,53 @@
+import { type Changeable, type ReportedMembers, settledAt } from "@coterie/log-engine/internal";
+import type { Method, Rpc } from "@coterie/node-kit/rpc";
+import { jsonCodec } from "@coterie/node-kit/wire";
+import type { NodeId } from "@coterie/ports";
+import { quickCall } from "../methods.ts";
+
+/** The members of a shard, as one replica knows them. */
+export interface Report extends ReportedMembers {
+  readonly shard: number;
+  readonly learners: readonly NodeId[];
+  readonly settled: number | null;
+}
+
+export interface Question {
+  /** The names of the shards' logs. */
+  readonly logs: readonly string[];
+  /** Whether only a leader answers, once a majority has confirmed it. Its report then has each change before the question. */
+  readonly isCurrent: boolean;
+}
+
+export const surveyMethod: Method<Question, Report[]> = {
+  name: "Survey",
+  request: jsonCodec(),
+  response: jsonCodec(),
+};
+
+/** How long a leader may take to confirm itself. */
+export const verifyMs: number = quickCall.timeoutMs;
+
+export function reportOf(shard: number, log: Changeable): Report {
+  const { members } = log.inspect!();
+  const voters = [...new Set([...members.voters, ...members.outgoing])];
+  return { shard, voters, learners: members.learners, settled: settledAt(log) ?? null };
+}
+
+/** Returns the reports of the nodes that answer. With `isCurrent`, it ends once each shard has its report. */
+export async function survey(
+  rpc: Rpc,
+  nodes: readonly NodeId[],
+  question: Question,
+  signal: AbortSignal,
+): Promise<Report[]> {
+  const reports: Report[] = [];
+  const complete = Promise.withResolvers<void>();
+  const ask = async (node: NodeId): Promise<void> => {
+    reports.push(...(await rpc.call(node, surveyMethod, question, { signal, timeoutMs: 2 * verifyMs })));
+    const shards = new Set(reports.map(({ shard }) => shard));
+    if (question.isCurrent && shards.size === question.logs.length) complete.resolve();
+  };
+  if (question.logs.length > 0) await Promise.race([Promise.allSettled(nodes.map(ask)), complete.promise]);
+  signal.throwIfAborted();
+  return [...reports];
+}
