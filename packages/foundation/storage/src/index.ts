@@ -56,5 +56,5 @@ export { peekJournal } from "./journal/recovery/peek.ts";
 export type { Replay } from "./journal/recovery/scan.ts";
 export type { Excerpt } from "./journal/segments/read.ts";
 export type { Snapshot } from "./snapshot/reader.ts";
-export { openSnapshots, type SnapshotOptions, type SnapshotStore } from "./snapshot/store.ts";
+export { openSnapshots, peekSnapshot, type SnapshotOptions, type SnapshotStore } from "./snapshot/store.ts";
 export type { SnapshotWriter } from "./snapshot/writer.ts";

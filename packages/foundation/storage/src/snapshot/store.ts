@@ -61,6 +61,18 @@ export async function openSnapshots(disk: Disk, options: SnapshotOptions): Promi
   return new FolderOfSnapshots(disk, folder, keep, numbers);
 }
 
+/**
+ * Resolves with the newest snapshot in a folder, without changing or creating anything. The folder may be open: the call rejects
+ * with `FileNotFoundError` if the snapshot is removed in the meantime. Also rejects with `SnapshotCorruptError` and `DiskError`.
+ */
+export async function peekSnapshot(disk: Disk, folder: string): Promise<Snapshot | undefined> {
+  const name = (await disk.list(folder))
+    .filter((one) => sequenceOf(one) !== undefined)
+    .sort()
+    .at(-1);
+  return name === undefined ? undefined : await readSnapshot(disk, inside(folder, name), sequenceOf(name)!);
+}
+
 class FolderOfSnapshots implements SnapshotStore {
   readonly #disk: Disk;
   readonly #folder: string;

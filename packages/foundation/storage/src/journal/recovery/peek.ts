@@ -1,9 +1,14 @@
 import type { Disk } from "@coterie/ports";
 import { isFileNotFound } from "../../errors.ts";
-import { identityHash } from "../format.ts";
+import { identityHash, segmentHeaderBytes } from "../format.ts";
 import type { JournalOptions } from "../options.ts";
-import { inspectSegment, segmentPaths } from "../segments/segment.ts";
+import { inspectSegment, type Segment, segmentPaths } from "../segments/segment.ts";
 import { readBytes, scanRun } from "./scan.ts";
+
+interface PeekOptions extends Pick<JournalOptions, "folder" | "identity" | "replay"> {
+  /** Called if the journal's writer may have caused a gap in the records. Without this call, only the latest can be missing. */
+  readonly onGap?: (() => void) | undefined;
+}
 
 /**
  * Passes the valid records of a journal to `replay`, oldest first, without changing or creating anything. The journal may be
@@ -12,15 +17,25 @@ import { readBytes, scanRun } from "./scan.ts";
  */
 export async function peekJournal(
   disk: Disk,
-  { folder, identity = "", replay }: Pick<JournalOptions, "folder" | "identity" | "replay">,
+  { folder, identity = "", replay, onGap }: PeekOptions,
 ): Promise<void> {
+  const hash = identityHash(identity);
   let buffer: Uint8Array | undefined;
+  let before: { readonly segment: Segment; readonly end: number } | undefined;
   for (const path of segmentPaths(folder, await disk.list(folder))) {
     buffer ??= new Uint8Array(readBytes);
     try {
-      await scanRun(disk, await inspectSegment(disk, path, identity), identityHash(identity), replay, buffer);
+      const segment = await inspectSegment(disk, path, identity);
+      const { end } = await scanRun(disk, segment, hash, replay, buffer);
+      if (onGap && before && end > segmentHeaderBytes) {
+        // The writer may have filled the previous segment after it was read.
+        const rest = await scanRun(disk, before.segment, hash, () => {}, buffer, before.end);
+        if (rest.end > before.end) onGap();
+      }
+      before = { segment, end };
     } catch (error) {
       if (!isFileNotFound(error)) throw error;
+      onGap?.();
     }
   }
 }

@@ -36,9 +36,10 @@ export async function scanRun(
   identity: number,
   replay: Replay,
   buffer?: Uint8Array,
+  from: number = segmentHeaderBytes,
 ): Promise<Run> {
   await using file = await disk.open(segment.path);
-  let at = segmentHeaderBytes;
+  let at = from;
   let durable = 0;
   let marked = false;
   let wanted = readBytes;
