@@ -99,6 +99,30 @@ export interface MembersChange {
   readonly expect?: number;
 }
 
+/** What a leader knows about another member. */
+export interface FollowerSummary {
+  /** How many committed entries the member has not confirmed to this leader. Until its first answer, that is all of them. */
+  readonly lag: number;
+  /** As in `ConsensusStatus.answering`. */
+  readonly answers: boolean;
+  /** False for a learner, and for a voter whose folder has lost its vote or has none yet. */
+  readonly votes: boolean;
+}
+
+/** What `whileLeader` passes to its work. */
+export interface Leadership {
+  /** The term, as a fencing token: later leaders of this group have higher ones. It needs 64 bits. */
+  readonly token: number;
+  /** Aborts when this member stops leading or closes, when the work is disposed of, and after this run has failed. */
+  readonly signal: AbortSignal;
+}
+
+/** What `whileLeader` returns. */
+export interface LeaderWork extends AsyncDisposable {
+  /** Aborts the current run and starts no other. Resolves once the run has ended, so the work itself must not await it. */
+  close(): Promise<void>;
+}
+
 /** The state of a member. */
 export interface ConsensusStatus extends LogStatus {
   readonly role: Role;
@@ -123,6 +147,8 @@ export interface ConsensusStatus extends LogStatus {
   readonly isRemoved?: boolean;
   /** On the leader: whether each other member has answered in this term, and has not fallen silent since. */
   readonly answering?: Readonly<Record<NodeId, boolean>>;
+  /** On the leader: each other member. */
+  readonly followers?: Readonly<Record<NodeId, FollowerSummary>>;
   /** The log index of the current configuration. Every membership change has a new index. */
   readonly membersIndex: number;
 }
@@ -260,4 +286,10 @@ export interface ConsensusHandle<Command, Result, Query, Answer>
    * majority, `WitnessError`, `StoppedError`, or the signal's reason.
    */
   chooseState(wait?: Wait): Promise<void>;
+  /**
+   * Runs `work` once in each term that this member leads, after `verifyLeader` and `barrier`. If it fails, the host warns, and it
+   * starts again after a pause. Its runs on this member never overlap, but a paused leader's run can overlap its successor's: the
+   * resource must reject lower tokens. A quiet group stays awake. Throws `OptionError` and `StoppedError`.
+   */
+  whileLeader(work: (leadership: Leadership) => unknown): LeaderWork;
 }

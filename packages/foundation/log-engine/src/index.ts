@@ -49,6 +49,7 @@ export {
 export { nextInstant } from "./groups/failure-detector.ts";
 export { discardGroups } from "./groups/group-disk.ts";
 export type { GroupsStatus } from "./groups/groups.ts";
+export type { LogRecord, ReadLogOptions } from "./journal/read-log.ts";
 export { inTurns } from "./long-tasks.ts";
 export type { Pause, StateCopy } from "./node/applying/apply-pause.ts";
 export { LogNode, type Ordering } from "./node/log-node.ts";

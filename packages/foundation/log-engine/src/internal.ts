@@ -7,6 +7,7 @@ export { groupsDescription } from "./groups/groups-metrics.ts";
 export { beginGroup } from "./journal/begin-group.ts";
 export { destroyLog } from "./journal/destroyed.ts";
 export { LogFiller } from "./journal/log-filler.ts";
+export { readStoredLog } from "./journal/read-log.ts";
 export { SharedJournal } from "./journal/shared/shared-journal.ts";
 export { inStoredGroup, type StoredGroup } from "./journal/stored-group.ts";
 export { Links, linksOf, urgent } from "./links.ts";

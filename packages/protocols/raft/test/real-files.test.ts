@@ -6,3 +6,4 @@ import "./recovery/recover-quorum.cases.ts";
 import "./state-machines/state-machine-throws.cases.ts";
 import "./state-machines/table.cases.ts";
 import "./node/collections.cases.ts";
+import "./node/read-log.cases.ts";

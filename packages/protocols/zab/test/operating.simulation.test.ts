@@ -3,9 +3,11 @@ import { testBeginning } from "@coterie/consensus-suites/test/beginning";
 import { testDigests } from "@coterie/consensus-suites/test/digests";
 import { testFollowing } from "@coterie/consensus-suites/test/following";
 import { testOldCopies } from "@coterie/consensus-suites/test/old-copies";
+import { testReadLog } from "@coterie/consensus-suites/test/read-log";
 import { testRemoveVoter } from "@coterie/consensus-suites/test/remove-voter";
 import { testSecondGroup } from "@coterie/consensus-suites/test/second-group";
-import { beginFrom, createZab, createZabGroups } from "../src/index.ts";
+import { testWhileLeader } from "@coterie/consensus-suites/test/while-leader";
+import { beginFrom, createZab, createZabGroups, readLog } from "../src/index.ts";
 
 testAddVoter("Zab", createZab);
 testRemoveVoter("Zab", createZab);
@@ -14,3 +16,5 @@ testDigests("Zab", createZab);
 testBeginning("Zab", createZab, beginFrom);
 testSecondGroup("Zab", createZab, createZabGroups, beginFrom);
 testOldCopies("Zab", createZab, createZabGroups);
+testWhileLeader("Zab", createZab, createZabGroups, beginFrom);
+testReadLog("Zab", createZab, createZabGroups, readLog);

@@ -421,6 +421,12 @@ export abstract class LeaderCore<
     noteActivity(this.s);
   }
 
+  /** While `isKept`, this member does not rest. Its leader then keeps sending heartbeats, and it notices if they end. */
+  keepAwake(isKept: boolean, now: number): void {
+    this.#wake(now);
+    this.s.quiescence.staysAwake = isKept;
+  }
+
   peerChanged(id: NodeId, isAlive: boolean, now: number): void {
     this.s.now = now;
     peerChanged(this.s, id, isAlive);

@@ -5,6 +5,8 @@ import type { NodeId } from "@coterie/ports";
 export class Quiescence {
   /** Whether this member neither sends heartbeats nor expects any. */
   quiet = false;
+  /** Whether this member refuses to go quiet. */
+  staysAwake = false;
   /** Peers whose process the host considers failed. */
   readonly lost: Set<NodeId> = new Set();
   /** On a leader: when the leader became idle. */

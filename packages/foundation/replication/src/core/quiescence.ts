@@ -124,6 +124,7 @@ function mayRest(s: ReplicationState): boolean {
   const { afterMs = Number.POSITIVE_INFINITY } = options.quiescence ?? {};
   if (afterMs === Number.POSITIVE_INFINITY || s.now - quiescence.idleSince < afterMs) return false;
   if (commit !== log.lastIndex || s.lastApplied.index !== commit || commit < s.termStart) return false;
+  if (quiescence.staysAwake) return false;
   if (members.isJoint || s.handover !== null || !s.proposals.isIdle || !s.reads.isIdle) return false;
   for (const [peer, progress] of s.progress) {
     const isBusy = !holdsEverything(s, progress) || isStillApplying(s, peer) || awaitsRenewal(s, peer);
@@ -169,7 +170,7 @@ function quorumRests(s: ReplicationState): boolean {
 export function restIfIdle(s: ReplicationState, leader: NodeId, leaderCommit: number): { resting?: true } {
   const { quiescence, log, commit } = s;
   const complete = log.lastIndex === leaderCommit && commit === leaderCommit;
-  const idle = s.proposals.isIdle && s.reads.isIdle;
+  const idle = s.proposals.isIdle && s.reads.isIdle && !quiescence.staysAwake;
   quiescence.quiet = s.options.quiescence !== null && complete && idle && !quiescence.lost.has(leader);
   if (!quiescence.quiet) return {};
   s.electionDeadline = Number.POSITIVE_INFINITY;

@@ -1,4 +1,11 @@
-import { type ConsensusEvents, nextInstant } from "@coterie/log-engine";
+import {
+  type ConsensusEvents,
+  type ConsensusStatus,
+  type FollowerSummary,
+  type LeaderInspection,
+  type Members,
+  nextInstant,
+} from "@coterie/log-engine";
 import { linksOf } from "@coterie/log-engine/internal";
 import type { Host } from "@coterie/node-kit";
 import type { Cancel, Channel, NodeId } from "@coterie/ports";
@@ -25,6 +32,17 @@ const loggedMax = 4_096;
 /** Groups that find a host silent within this many election timeouts of each other have seen the same failure. */
 const sameFailureTimeouts = 10;
 
+type LeaderStatus = Required<Pick<ConsensusStatus, "answering" | "followers">>;
+
+/** The objects are frozen, because all callers share them. */
+function leaderStatusOf(summaries: ReadonlyMap<NodeId, FollowerSummary>): LeaderStatus {
+  const answering = [...summaries].map(([id, { answers }]) => [id, answers]);
+  return {
+    answering: Object.freeze(Object.fromEntries(answering)),
+    followers: Object.freeze(Object.fromEntries(summaries)),
+  };
+}
+
 /** Reports which members answer a leader. It sends nothing, and has a timer only while the leader sends messages anyway. */
 export class MemberContact {
   readonly #parts: MemberContactParts;
@@ -36,6 +54,10 @@ export class MemberContact {
   #term: number | undefined;
   #cancel: Cancel | undefined;
   #isStopped = false;
+  /** The last result of `status`, and what it was made from. */
+  #shown: LeaderStatus | undefined;
+  #shownMembers: Members | undefined;
+  readonly #summaries: Map<NodeId, FollowerSummary> = new Map();
 
   constructor(parts: MemberContactParts) {
     this.#parts = parts;
@@ -67,13 +89,29 @@ export class MemberContact {
     this.#isStopped = true;
   }
 
-  /** Whether each other member answers. Undefined unless this member leads. */
-  get answering(): Record<NodeId, boolean> | undefined {
+  /** A leader's part of `status()`. Services call that for each request, so the result is reused until it changes. */
+  status(inspection: LeaderInspection): LeaderStatus | undefined {
+    if (this.#term === undefined || inspection.role !== "leader") return undefined;
     const { core, host } = this.#parts;
-    if (this.#term === undefined || core.inspection.role !== "leader") return undefined;
-    const answers = (id: NodeId): boolean =>
-      !this.#silent.has(id) && core.contact(id, host.clock.now()).answeredAt !== undefined;
-    return Object.fromEntries(this.#others().map((id) => [id, answers(id)]));
+    const { members, commitIndex } = inspection;
+    const now = host.clock.now();
+    if (this.#shownMembers !== members) {
+      this.#shownMembers = members;
+      this.#summaries.clear();
+      this.#shown = undefined;
+    }
+    for (const id of members.all) {
+      if (id === host.id) continue;
+      const lag = Math.max(0, commitIndex - inspection.matchIndex(id));
+      const answers = !this.#silent.has(id) && core.contact(id, now).answeredAt !== undefined;
+      const votes = members.isVoter(id) && !inspection.isUncounted?.(id);
+      const last = this.#summaries.get(id);
+      if (last?.lag === lag && last.answers === answers && last.votes === votes) continue;
+      this.#summaries.set(id, Object.freeze({ lag, answers, votes }));
+      this.#shown = undefined;
+    }
+    this.#shown ??= leaderStatusOf(this.#summaries);
+    return this.#shown;
   }
 
   checkSoon(): void {

@@ -6,6 +6,8 @@ import {
   type ConsensusHandle,
   type ConsensusStatus,
   type LeaderInspection,
+  type Leadership,
+  type LeaderWork,
   LogNode,
   type Member,
   type MembersChange,
@@ -44,6 +46,7 @@ import { shownIds } from "./shown-ids.ts";
 import { stepAside } from "./step-aside.ts";
 import { withUrgentMessages } from "./urgent-messages.ts";
 import { warnOfPriorities } from "./voter-warnings.ts";
+import { WhileLeader } from "./while-leader.ts";
 
 export interface MemberParts {
   readonly shared: SharedParts | undefined;
@@ -84,6 +87,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   readonly #contact: MemberContact;
   readonly #firstAnswers: FirstAnswers;
   readonly #notices: Notices;
+  readonly #whileLeader: WhileLeader;
   readonly #removeMetrics: (() => void) | undefined;
   readonly #destroy: () => Promise<void>;
   #elections = 0;
@@ -177,6 +181,15 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       core: this.#core,
       changed: (event) => this.#events.emit("contact", event),
     });
+    this.#whileLeader = new WhileLeader({
+      host,
+      group,
+      confirm: (term, signal) => this.verifyLeader({ signal }).then(() => this.inspect().term === term),
+      keepAwake: (isKept) => {
+        this.#core.keepAwake(isKept, clock.now());
+        this.#log.touch();
+      },
+    });
     // A host with many groups would repeat the warning for each group.
     if (coreOptions.quiescence === null)
       this.#noLeaderWarning = new NoLeaderWarning(
@@ -220,6 +233,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
           this.#health.stop();
           this.#removal.stop();
           this.#contact.stop();
+          this.#whileLeader.stop();
           this.#placement.remove(this.#placed);
           stopHints?.();
           this.#transfers.refuseAll(() => error(false));
@@ -295,6 +309,13 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
 
   async chooseState(wait: Wait = {}): Promise<void> {
     await this.#log.chooseState(this.#calls.checked("chooseState", wait));
+  }
+
+  whileLeader(work: (leadership: Leadership) => unknown): LeaderWork {
+    this.#log.demandOpen();
+    if (typeof work !== "function")
+      throw new this.#protocol.errors.OptionError(`whileLeader takes a function, not ${typeof work}.`);
+    return this.#whileLeader.add(work);
   }
 
   async verifyLeader(wait: Wait = {}): Promise<void> {
@@ -388,8 +409,8 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   }
 
   status(): ConsensusStatus {
-    const { role, term, leader, members, lostDiskSeenBy = [], isRestoring } = this.inspect();
-    const { answering } = this.#contact;
+    const inspection = this.inspect();
+    const { role, term, leader, members, lostDiskSeenBy = [], isRestoring } = inspection;
     return {
       ...this.#log.status(),
       leader,
@@ -402,7 +423,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       ...(lostDiskSeenBy.length > 0 ? { lostDiskSeenBy } : {}),
       ...(isRestoring ? { isRestoring } : {}),
       ...(this.#removal.isRemoved ? { isRemoved: true } : {}),
-      ...(answering && { answering }),
+      ...this.#contact.status(inspection),
       membersIndex: members.changedAt,
     };
   }
@@ -522,6 +543,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     this.#removal.update();
     this.#contact.leads(role === "leader" ? term : undefined);
     this.#hasReportedLeading = role === "leader";
+    this.#whileLeader.leads(role === "leader" ? term : undefined);
     this.#events.emit("role", { role, term, leader });
   }
 

@@ -5,8 +5,10 @@ import type {
   ConsensusStatus,
   ExportedSnapshot,
   GroupsStatus,
+  LogRecord,
+  ReadLogOptions,
 } from "@coterie/log-engine";
-import { beginGroup } from "@coterie/log-engine/internal";
+import { beginGroup, readStoredLog } from "@coterie/log-engine/internal";
 import type { Host } from "@coterie/node-kit";
 import type { AllowUndefined } from "@coterie/options";
 import type { Disk, Wait } from "@coterie/ports";
@@ -110,4 +112,16 @@ export function recoverGroups(disk: Disk, options: GroupsRecovery): Promise<Grou
  */
 export function beginFrom(host: Host, group: string, snapshot: ExportedSnapshot, wait?: Wait): Promise<void> {
   return beginGroup(protocol, host, group, snapshot, wait);
+}
+
+/**
+ * Yields a group's log from a node's disk or data folder, oldest entry first. It neither writes nor locks, so the node may be
+ * running. The whole log is read into memory first. Throws `OptionError`, `GroupStateError` if there is no such group or parts
+ * are missing, and the disk's errors.
+ */
+export function readLog<Command>(
+  source: Disk | string,
+  options: ReadLogOptions<Command>,
+): AsyncIterable<LogRecord<Command>> {
+  return readStoredLog(protocol, source, options);
 }

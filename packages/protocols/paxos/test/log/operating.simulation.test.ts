@@ -3,9 +3,11 @@ import { testBeginning } from "@coterie/consensus-suites/test/beginning";
 import { testDigests } from "@coterie/consensus-suites/test/digests";
 import { testFollowing } from "@coterie/consensus-suites/test/following";
 import { testOldCopies } from "@coterie/consensus-suites/test/old-copies";
+import { testReadLog } from "@coterie/consensus-suites/test/read-log";
 import { testRemoveVoter } from "@coterie/consensus-suites/test/remove-voter";
 import { testSecondGroup } from "@coterie/consensus-suites/test/second-group";
-import { beginFrom, createPaxos, createPaxosGroups } from "../../src/index.ts";
+import { testWhileLeader } from "@coterie/consensus-suites/test/while-leader";
+import { beginFrom, createPaxos, createPaxosGroups, readLog } from "../../src/index.ts";
 
 testAddVoter("Paxos", createPaxos);
 testRemoveVoter("Paxos", createPaxos);
@@ -14,3 +16,5 @@ testDigests("Paxos", createPaxos);
 testBeginning("Paxos", createPaxos, beginFrom);
 testSecondGroup("Paxos", createPaxos, createPaxosGroups, beginFrom);
 testOldCopies("Paxos", createPaxos, createPaxosGroups);
+testWhileLeader("Paxos", createPaxos, createPaxosGroups, beginFrom);
+testReadLog("Paxos", createPaxos, createPaxosGroups, readLog);

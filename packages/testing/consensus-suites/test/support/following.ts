@@ -78,6 +78,31 @@ export function testFollowing(name, create) {
     );
   });
 
+  test.serial(`${name}: a leader's status has the lag, contact and vote of each other member`, async (t) => {
+    const g = await grown("contact");
+    const followers = () => g.status("n1").followers;
+    const well = { lag: 0, answers: true, votes: true };
+    const first = followers();
+    t.deepEqual([first, g.status("n2").followers], [{ n2: well, n3: well }, undefined]);
+    t.is(followers(), first);
+    g.world.crash("n3");
+    await g.write(7, 1);
+    await g.world.runFor(3_000);
+    t.deepEqual(followers(), { n2: well, n3: { lag: 7, answers: false, votes: true } });
+    t.deepEqual(first.n3, well);
+
+    g.world.wipe("n3");
+    g.world.start("n3");
+    t.true(await g.world.until(() => !followers().n3.votes, 5_000));
+    await g.world.runFor(3_000);
+    t.deepEqual(followers(), { n2: well, n3: well });
+    await g.run("n1", (member) => member.remove("n3"));
+    t.deepEqual(Object.keys(followers()), ["n2"]);
+    await g.run("n1", (member) => member.addLearner("n3"));
+    await g.world.runFor(1_000);
+    t.deepEqual(followers(), { n2: well, n3: { ...well, votes: false } });
+  });
+
   test.serial(`${name}: a new leader reports once who answers, including itself`, async (t) => {
     const g = await grown("contact", { nodes: 4 });
     g.world.crash("n4");

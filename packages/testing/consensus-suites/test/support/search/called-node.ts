@@ -46,6 +46,7 @@ export class CalledNode extends MemberNode {
       ...[..."abc"].filter((id) => id !== this.id).flatMap((id) => [`peer ${id} lost`, `peer ${id} back`]),
       ...this.transfers.map((to) => `failTransfer ${to}`),
     ];
+    own.push("keepAwake");
     if (this.proposal !== undefined) own.push("withdraw");
     if (this.ticket !== undefined) own.push("forgetRead");
     if (this.applied.length > log.base.index) own.push("trim");
@@ -168,6 +169,11 @@ export class CalledNode extends MemberNode {
   peer(id, news) {
     this.reach("quiet member gets news", this.core.inspection.isQuiet);
     this.core.peerChanged(id, news === "back", this.now);
+  }
+
+  keepAwake() {
+    this.reach("quiet member is kept awake", this.core.inspection.isQuiet);
+    this.core.keepAwake(true, this.now);
   }
 
   /** The calls that precede a member change. */

@@ -113,6 +113,13 @@ const scopes = {
     lost: apart,
     situations: ["quiet member gets news", "leader changes"],
   },
+  "kept-awake": {
+    setup: { options: { quiescence: { afterMs: 1 } } },
+    prepare: first.quietGroup,
+    budgets: { "keepAwake bc": 2, "timeout b": 1 },
+    lost: /heartbeat|a>|>a/,
+    situations: ["quiet member is kept awake", "leader changes"],
+  },
   "read-during-write": {
     setup: leases,
     prepare: first.stableLeader,
