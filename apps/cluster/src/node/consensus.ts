@@ -1,5 +1,5 @@
 import type { Host } from "@coterie/host";
-import type { Consensus } from "@coterie/log-engine";
+import type { ConsensusHandle } from "@coterie/log-engine";
 import * as paxos from "@coterie/paxos";
 import * as raft from "@coterie/raft";
 import type { Disk } from "@coterie/storage";
@@ -25,7 +25,7 @@ export const locksGroupName = "locks";
 export const heartbeatIntervalMs = 200;
 
 /** The log of the first group, with the commands that only this app has. */
-export type StoreLog = Consensus<Command, Outcome, Query, Result>;
+export type StoreLog = ConsensusHandle<Command, Outcome, Query, Result>;
 
 /** The functions of each consensus protocol. */
 export const protocols = {

@@ -1,5 +1,6 @@
-import type { Host } from "@coterie/host";
+import type { Clock, Host } from "@coterie/host";
 import { type Consensus, hastenFirstElection } from "@coterie/log-engine";
+import { sleep } from "@coterie/node-kit";
 import { VoteKeeper } from "@coterie/service-kit/internal";
 import { type Group, type RunningNode, whyNotReady } from "@coterie/service-kit/internal/node";
 import type { StateMachine } from "@coterie/state-machine";
@@ -23,7 +24,7 @@ import {
   protocols,
   type StoreLog,
 } from "./consensus.ts";
-import { checkMs, followMembers, whileLeading } from "./leader-tasks.ts";
+import { checkEveryMs, checkMs, followMembers } from "./leader-tasks.ts";
 import type { NodeSettings } from "./settings.ts";
 
 /** Overhead of a command in the log, in addition to key and value. A command may contain the key several times. */
@@ -123,8 +124,7 @@ export async function openKeys(
   };
   // Only the first group: the leaders of the other groups should be spread over the nodes.
   parts.defer(hastenFirstElection(host, log));
-  const onRole = (listener: () => void): (() => void) => log.on("role", listener);
-  parts.defer(whileLeading(host.clock, log, onRole, () => migrate(log, migration!, logger)));
+  parts.use(log.whileLeader(({ signal }) => migrate(host.clock, log, migration!, logger, signal)));
   const opened = parts.move();
   return {
     store: store.base,
@@ -137,11 +137,21 @@ export async function openKeys(
 }
 
 /** Migrates the keys to the store after a start or a restore, without waiting for a write. */
-async function migrate(log: StoreLog, migration: StoreMigration, logger: Logger): Promise<void> {
-  if (migration.isDone) return;
-  const waits = (error: Error): void =>
+async function migrate(
+  clock: Clock,
+  log: StoreLog,
+  migration: StoreMigration,
+  logger: Logger,
+  signal: AbortSignal,
+): Promise<void> {
+  const waits = (error: Error): void => {
+    signal.throwIfAborted();
     logger.info({ reason: error.message }, "keys are not migrated to the store yet");
-  await log.propose(move, { timeoutMs: checkMs }).catch(waits);
+  };
+  while (!signal.aborted) {
+    if (!migration.isDone) await log.propose(move, { timeoutMs: checkMs, signal }).catch(waits);
+    await sleep(clock, checkEveryMs, signal);
+  }
 }
 
 function logEvents(group: string, log: Group, logger: Logger): void {

@@ -1,42 +1,11 @@
-import type { Clock, Host } from "@coterie/host";
+import type { Host } from "@coterie/host";
 import { Reconciler } from "@coterie/service-kit/internal";
 import type { Group } from "@coterie/service-kit/internal/node";
 import type { Logger } from "pino";
 
-const checkEveryMs = 1_000;
+export const checkEveryMs = 1_000;
 /** The time limit of a leader's work. */
 export const checkMs = 5_000;
-
-/**
- * Calls `act` regularly while this node leads a group, and whenever `subscribe` calls its listener. The calls never overlap.
- * Returns a function that stops the calls.
- */
-export function whileLeading(
-  clock: Clock,
-  group: Pick<Group, "status">,
-  subscribe: (listener: () => void) => () => void,
-  act: () => Promise<void>,
-): () => void {
-  let isActing = false;
-  let cancel = (): void => {};
-  const check = async (): Promise<void> => {
-    if (isActing || group.status().role !== "leader") return;
-    isActing = true;
-    await act().finally(() => {
-      isActing = false;
-    });
-  };
-  const repeat = (): void => {
-    cancel = clock.wake(clock.now() + checkEveryMs, repeat);
-    void check();
-  };
-  repeat();
-  const unsubscribe = subscribe(() => void check());
-  return () => {
-    cancel();
-    unsubscribe();
-  };
-}
 
 /** Keeps a group's members the same as the members of the group `followed`. Returns a function that stops the updates. */
 export function followMembers(
@@ -60,6 +29,16 @@ export function followMembers(
         ? logger.info({ group: name, reason: error.message }, "members of a group not changed yet")
         : logger.info({ group: name, voters: group.status().voters }, "members of a group changed"),
   });
-  const onMembers = (listener: () => void): (() => void) => followed.on("members", listener);
-  return whileLeading(clock, group, onMembers, () => reconciler.step());
+  // A step does nothing on a follower. `whileLeader` would keep the idle groups of a shared journal awake.
+  let cancel = (): void => {};
+  const repeat = (): void => {
+    cancel = clock.wake(clock.now() + checkEveryMs, repeat);
+    void reconciler.step();
+  };
+  repeat();
+  const unsubscribe = followed.on("members", () => void reconciler.step());
+  return () => {
+    cancel();
+    unsubscribe();
+  };
 }
