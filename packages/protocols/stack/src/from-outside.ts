@@ -1,9 +1,10 @@
 // What a process that is no member, such as an operator's command, can ask of a stack.
 
-import type { Rpc } from "@coterie/node-kit/rpc";
+import type { Method, Rpc } from "@coterie/node-kit/rpc";
 import type { NodeId, Wait } from "@coterie/ports";
 import { MembershipError } from "./errors.ts";
 import { methodsOf } from "./methods.ts";
+import type { StackStatus } from "./status/status.ts";
 
 export interface RemoveOptions extends Wait {
   /** The `name` of the stack. */
@@ -17,20 +18,28 @@ export interface RemoveOptions extends Wait {
  * the errors of a call, or the signal's reason.
  */
 export async function removeNode(rpc: Rpc, id: NodeId, options: RemoveOptions): Promise<void> {
-  await askMember(rpc, "remove", id, { ...options, peers: options.peers.filter((peer) => peer !== id) });
+  await askMember(rpc, methodsOf(options.name).remove, id, {
+    ...options,
+    peers: options.peers.filter((peer) => peer !== id),
+  });
 }
 
 /** Asks a member to drop a group, from a process that is no member. It waits and throws like `removeNode`. */
 export async function dropGroup(rpc: Rpc, group: string, options: RemoveOptions): Promise<void> {
-  await askMember(rpc, "drop", group, options);
+  await askMember(rpc, methodsOf(options.name).drop, group, options);
 }
 
-async function askMember(
+/** Asks a member for the state of the whole stack, from a process that is no member. It waits and throws like `removeNode`. */
+export function stackStatus(rpc: Rpc, options: RemoveOptions): Promise<StackStatus> {
+  return askMember(rpc, methodsOf(options.name).status, null, options);
+}
+
+async function askMember<Request, Response>(
   rpc: Rpc,
-  method: "remove" | "drop",
-  subject: string,
+  method: Method<Request, Response>,
+  subject: Request,
   options: RemoveOptions,
-): Promise<void> {
+): Promise<Response> {
   const { name, peers, signal, timeoutMs = 60_000 } = options;
   const methods = methodsOf(name);
   const asMember = async (peer: NodeId): Promise<NodeId> => {
@@ -45,5 +54,5 @@ async function askMember(
       { cause },
     );
   });
-  await rpc.call(member, methods[method], subject, { signal, timeoutMs });
+  return rpc.call(member, method, subject, { signal, timeoutMs });
 }

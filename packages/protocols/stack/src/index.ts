@@ -1,5 +1,5 @@
 export { MembershipError, NotBegunError } from "./errors.ts";
-export { dropGroup, type RemoveOptions, removeNode } from "./from-outside.ts";
+export { dropGroup, type RemoveOptions, removeNode, stackStatus } from "./from-outside.ts";
 export type { Founders } from "./groups/founding.ts";
 export type { Group, Groups } from "./groups/open-groups.ts";
 export type { StackOptions } from "./options.ts";
@@ -8,3 +8,5 @@ export type { Roster, RosterNode } from "./roster/roster.ts";
 export type { ShardsOptions } from "./shards/options.ts";
 export type { Shards } from "./shards/shard-set.ts";
 export { createStack, type Stack } from "./stack.ts";
+export { formatStatus } from "./status/format.ts";
+export type { GroupStatus, MemberStatus, StackStatus } from "./status/status.ts";

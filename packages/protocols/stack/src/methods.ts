@@ -3,6 +3,7 @@ import type { Method } from "@coterie/node-kit/rpc";
 import { jsonCodec } from "@coterie/node-kit/wire";
 import type { Facts, Proposal, Standing } from "./groups/records.ts";
 import type { Copy } from "./roster/copy.ts";
+import type { GroupReport, StackStatus } from "./status/status.ts";
 
 /** What a folder knows of the groups that have begun. */
 export interface Begun extends Pick<Facts, "founders" | "drops" | "chosen"> {
@@ -23,6 +24,10 @@ export interface Methods {
   readonly found: Method<Proposal, Standing>;
   /** Unlike `facts`, it tells nothing about the caller's release. */
   readonly begun: Method<null, Begun>;
+  /** What the peer knows of its own groups and replicas. */
+  readonly reports: Method<null, GroupReport[]>;
+  /** Makes the peer ask all nodes. */
+  readonly status: Method<null, StackStatus>;
 }
 
 export function methodsOf(app: string): Methods {
@@ -40,6 +45,8 @@ export function methodsOf(app: string): Methods {
     facts: method("Facts"),
     found: method("Found"),
     begun: method("BegunGroups"),
+    reports: method("GroupReports"),
+    status: method("StackStatus"),
   };
 }
 

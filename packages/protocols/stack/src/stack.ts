@@ -14,6 +14,7 @@ import { checkOptions, type StackOptions } from "./options.ts";
 import { type OpeningPart, Parts } from "./parts.ts";
 import type { Pieces } from "./pieces.ts";
 import { type Roster, StoredRoster } from "./roster/roster.ts";
+import { ownReports, type StackStatus, statusOf } from "./status/status.ts";
 import { Upkeep } from "./upkeep.ts";
 
 /** One node of a cluster that runs your own choice of protocols. Only the library creates a stack, and a release may add to it. */
@@ -44,6 +45,8 @@ export interface Stack<Parts> extends AsyncDisposable, Closable {
    * they return. A later release can use the name for a new group. You can repeat it. Throws `MembershipError`.
    */
   drop(name: string, wait?: Wait): Promise<void>;
+  /** Asks all nodes for the leaders, lag, lost votes and moves of the groups and shards. It needs no majority, and waits for two seconds. */
+  status(wait?: Wait): Promise<StackStatus>;
   /** Throws unless this node has joined, stays, is healthy, and `groups.checkReady` passes. */
   checkReady(wait?: Wait): Promise<void>;
 }
@@ -182,6 +185,8 @@ function serve(pieces: Pieces, upkeep: Upkeep, opened: Promise<void>): Disposabl
       { once: true },
     ),
     rpc.serve(methods.remove, (id, { signal }) => opened.then(() => remove(pieces, id, { signal }))),
+    rpc.serve(methods.reports, () => ownReports(pieces)),
+    rpc.serve(methods.status, (_, { signal }) => statusOf(pieces, { signal })),
     rpc.serve(methods.drop, (name, { signal }) => opened.then(() => drop(pieces, name, { signal }))),
   ];
 }
@@ -243,6 +248,11 @@ function viewOf<Parts>(pieces: Pieces): Omit<Stack<Parts>, "close" | typeof Symb
       refuseUnknown("drop", wait, waitNames);
       closed.throwIfAborted();
       await drop(pieces, name, wait);
+    },
+    async status(wait = {}) {
+      refuseUnknown("status", wait, waitNames);
+      closed.throwIfAborted();
+      return statusOf(pieces, wait);
     },
     async checkReady(wait) {
       refuseUnknown("checkReady", wait, waitNames);

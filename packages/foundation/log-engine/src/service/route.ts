@@ -114,7 +114,8 @@ export class Route implements Disposable {
   #attempt(call: Call): void {
     const now = this.#host.clock.now();
     const { kind, body, once } = call.request;
-    const to = (this.#current ??= this.#nodes()[0]!);
+    this.#current ??= this.#nodes()[0]!;
+    const to = this.#current;
     call.to = to;
     call.dueAt = now + silenceMs * 2 ** Math.min(3, call.silences >> 1) + (kind === Kind.POLL ? pollMs : 0);
     call.doubts++;

@@ -70,7 +70,9 @@ export class ShardClient implements ShardAccess {
   /** All callers share one attempt, and a caller with time left begins the next. */
   async #awaitSession(deadline: Deadline): Promise<void> {
     this.#opening ??= this.#send<number>({ kind: Kind.OPEN_SESSION, body: nothing }, {})
-      .then((id) => void (this.#session = this.#sessionOf(id)))
+      .then((id) => {
+        this.#session = this.#sessionOf(id);
+      })
       .finally(() => (this.#opening = undefined));
     try {
       await deadline.race(this.#opening, "");

@@ -53,7 +53,7 @@ export interface SimpleStateMachine<State extends object, Command, Result, Query
     command: Command,
     prepared: readonly Command[],
     at: LogPosition,
-  ) => string | undefined | void;
+  ) => string | undefined;
   /** Reads the state without changing it. */
   readonly query?: (state: State, query: Query) => Answer;
   /** As in a `StateMachine`. */

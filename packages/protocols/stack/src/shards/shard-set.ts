@@ -1,5 +1,5 @@
 import { JumpHash } from "@coterie/hashing";
-import type { GroupClient } from "@coterie/log-engine";
+import type { GroupClient, Leadership, LeaderWork } from "@coterie/log-engine";
 import {
   groupClient,
   openServiceCalls,
@@ -24,7 +24,12 @@ import { type Question, type Report, reportOf, survey, surveyMethod, verifyMs } 
 
 /** A sharded service, as any node of the stack sees it. The stack closes it. */
 export interface Shards<Command, Result, Query, Answer, Event>
-  extends GroupClient<Command, Result, Query, Answer, Event> {}
+  extends GroupClient<Command, Result, Query, Answer, Event> {
+  /** Like a protocol's `whileLeader`, for each shard that this node leads. Tokens compare only within one shard. */
+  whileLeader(work: (leadership: Leadership & { readonly shard: number }) => unknown): LeaderWork;
+}
+
+type Work = Parameters<ShardSet["handle"]["whileLeader"]>[0];
 
 export interface ShardSetParts {
   readonly host: Host;
@@ -52,6 +57,8 @@ export class ShardSet implements AsyncDisposable {
   readonly #roster: StoredRoster;
   readonly #calls: Rpc;
   readonly #rebalancer: Rebalancer;
+  /** Each starts the work of one call of `whileLeader` on a replica. */
+  readonly #works: Set<(shard: number, log: ServiceLog) => void> = new Set();
   readonly #closing: AbortController = new AbortController();
   readonly #opened: AsyncDisposableStack = new AsyncDisposableStack();
 
@@ -100,10 +107,34 @@ export class ShardSet implements AsyncDisposable {
       tick: (shard) => clients[shard]!.propose({ op: "tick" }),
       closed: this.#closing.signal,
     });
-    this.handle = groupClient(name, clients, shardChooser(name, options));
+    const whileLeader = (work: Work): LeaderWork => this.#whileLeader(work);
+    this.handle = Object.assign(groupClient(name, clients, shardChooser(name, options)), { whileLeader });
   }
 
-  #onOpened(_shard: number, log: ServiceLog): void {
+  #whileLeader(work: Work): LeaderWork {
+    if (typeof work !== "function") throw new OptionError("whileLeader needs a function.");
+    this.#closing.signal.throwIfAborted();
+    const runs = new Map<number, LeaderWork>();
+    const attach = (shard: number, log: ServiceLog): void => {
+      const earlier = runs.get(shard)?.close();
+      // The run on a deleted replica of this shard may not have ended.
+      const run = async (leadership: Leadership): Promise<unknown> => {
+        await earlier;
+        return leadership.signal.aborted || work({ ...leadership, shard });
+      };
+      runs.set(shard, log.whileLeader(run));
+    };
+    this.#works.add(attach);
+    for (const [shard, log] of this.replicas.open) attach(shard, log);
+    const close = async (): Promise<void> => {
+      this.#works.delete(attach);
+      await Promise.all(Array.from(runs.values(), (run) => run.close()));
+    };
+    return { close, [Symbol.asyncDispose]: close };
+  }
+
+  #onOpened(shard: number, log: ServiceLog): void {
+    for (const attach of this.#works) attach(shard, log);
     log.on("role", this.#rebalancer.wake);
     log.on("members", this.#rebalancer.wake);
     this.#rebalancer.wake();
