@@ -24,7 +24,7 @@ export interface GroupStatus {
 
 export interface MemberStatus {
   readonly id: NodeId;
-  /** `lost-vote`: a voter whose folder was emptied or restored, and does not count yet. `unknown`: it answers neither this call nor the leader. */
+  /** `lost-vote`: a voter whose folder was emptied or restored, and does not count yet. `unknown`: it has not reported on this group. */
   readonly state: "voter" | "learner" | "lost-vote" | "unknown";
   /** How many committed entries it lacks. Undefined unless the leader hears from it. */
   readonly lag?: number;
@@ -110,9 +110,9 @@ export function groupStatus(
   const members = [...voters, ...learners].sort().map((id): MemberStatus => {
     const own = reports.find((report) => report.id === id);
     const seen = id === best.id && id === leader ? { lag: 0, answers: true, votes: true } : followers[id];
-    if (own === undefined && !seen?.answers) return { id, state: "unknown" };
+    if (own === undefined) return { id, state: "unknown" };
     // An empty folder knows no voters.
-    const votes = seen?.answers ? seen.votes : own!.lostDiskSeenBy === undefined && own!.voters.length > 0;
+    const votes = seen?.answers ? seen.votes : own.lostDiskSeenBy === undefined && own.voters.length > 0;
     const state = learners.includes(id) ? "learner" : votes ? "voter" : "lost-vote";
     return seen?.answers ? { id, state, lag: seen.lag } : { id, state };
   });
