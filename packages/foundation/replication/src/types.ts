@@ -1,8 +1,12 @@
 // Types that `@coterie/raft`, `@coterie/paxos` and `@coterie/zab` share.
 export type {
+  Change,
   ChangeOptions,
+  ClientOf,
+  ConnectedGroup,
   Entry,
   FollowerSummary,
+  GroupClient,
   LeaderInspection as Inspection,
   Leadership,
   LeaderWork,
@@ -13,6 +17,8 @@ export type {
   ReadLogOptions,
   ReadOptions,
   Role,
+  ServedGroup,
+  ServeGroupOptions,
   Session,
 } from "@coterie/log-engine";
 export type { GroupOptions } from "./node/consensus-groups.ts";

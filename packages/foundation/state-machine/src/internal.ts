@@ -7,7 +7,13 @@ export { isResultFailure, isThenable } from "./results.ts";
 export { fingerprintOf } from "./service/fingerprint.ts";
 export type * from "./service/messages.ts";
 export { checkKey, errorOf } from "./service/outcome.ts";
-export { type ServiceMachine, serviceCommands, serviceMachine } from "./service/service-machine.ts";
+export {
+  commandsIn,
+  isServiceCommand,
+  type ServiceMachine,
+  serviceCommands,
+  serviceMachine,
+} from "./service/service-machine.ts";
 export { type ShardAccess, shardsKey, shardsOf } from "./service/shard-access.ts";
 export { sessionLimits } from "./sessions/session-limits.ts";
 export { mergeChanges } from "./sessions/session-records.ts";

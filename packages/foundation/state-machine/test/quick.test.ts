@@ -11,3 +11,4 @@ import "./snapshot-records.cases.ts";
 import "./topics.cases.ts";
 import "./values.cases.ts";
 import "./callbacks.cases.ts";
+import "./service/service-machine.cases.ts";

@@ -1,3 +1,4 @@
+export type { Change, GroupClient } from "@coterie/log-engine";
 export { MembershipError, NotBegunError } from "./errors.ts";
 export { dropGroup, type RemoveOptions, removeNode, stackStatus } from "./from-outside.ts";
 export type { Founders } from "./groups/founding.ts";

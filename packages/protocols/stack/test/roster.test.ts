@@ -122,3 +122,18 @@ test.serial("a listener that throws or rejects suppresses nothing", async (t) =>
   t.deepEqual([[...calls].sort(), [...warned].sort()], [expected, expected]);
   t.deepEqual(world.failures, []);
 });
+
+test("a node's new zone wins over the old one, also through a third node", (t) => {
+  const copyOf = (zone) => ({
+    founders: ids,
+    nodes: [{ id: "n1", address: "a", state: "member", ...(zone && { zone }) }],
+  });
+  const [own, second, third] = [copyOf(), copyOf(), copyOf()];
+  for (const zone of ["west", "east", undefined]) {
+    mergeEntries(own, "n1", "n1", { ...copyOf(zone), moves: own.moves });
+    mergeEntries(second, "n2", "n1", own);
+    mergeEntries(second, "n2", "n3", third);
+    mergeEntries(third, "n3", "n2", second);
+    t.deepEqual(third.nodes, copyOf(zone).nodes);
+  }
+});

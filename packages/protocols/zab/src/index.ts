@@ -1,4 +1,10 @@
-export { ChangedReplayError, StateCorruptError } from "@coterie/log-engine";
+export {
+  ChangedReplayError,
+  connectGroup,
+  MemberRefusedError,
+  StateCorruptError,
+  serveGroup,
+} from "@coterie/log-engine";
 export { NewerDataError } from "@coterie/node-kit";
 export type * from "@coterie/replication/internal/types";
 export {

@@ -1,7 +1,13 @@
 import { errorText } from "@coterie/node-kit";
 import { refuseUnknown } from "@coterie/options";
 import type { Disk, NodeId } from "@coterie/ports";
-import { decodeCommand } from "@coterie/state-machine";
+import { decodeCommand, values } from "@coterie/state-machine";
+import {
+  commandsIn,
+  isServiceCommand,
+  type ServiceCommand,
+  serviceCommands,
+} from "@coterie/state-machine/internal";
 import { fileDisk, peekJournal, peekSnapshot } from "@coterie/storage";
 import { isFileNotFound } from "@coterie/storage/errors";
 import { logStart, type Position } from "../core/log.ts";
@@ -23,8 +29,12 @@ import { Part } from "./shared/part.ts";
 export interface ReadLogOptions<Command> {
   /** The group's name. The group may have its own journal, or share one with other groups. */
   readonly group: string;
-  /** Only its codec is used. */
-  readonly stateMachine: { readonly commands: { decode(bytes: Uint8Array): Command } };
+  /** Only its codec is used. Default: `values()`. */
+  readonly stateMachine?: { readonly commands: Decoder<Command> } | undefined;
+}
+
+interface Decoder<Command> {
+  decode(bytes: Uint8Array): Command;
 }
 
 type Content<Command> =
@@ -32,6 +42,16 @@ type Content<Command> =
   | {
       readonly kind: "command";
       readonly command: Command;
+      readonly session?: number;
+      readonly sequence?: number;
+    }
+  /** An entry of a service. `check` or the key may have refused its `commands`. A `tick` changes nothing. */
+  | {
+      readonly kind: "service";
+      readonly op: ServiceCommand["op"];
+      readonly commands: readonly Command[];
+      readonly key?: string;
+      readonly transaction?: string;
       readonly session?: number;
       readonly sequence?: number;
     }
@@ -73,10 +93,10 @@ export async function* readStoredLog<Command>(
   const { OptionError } = protocol.errors;
   if (typeof source !== "string" && typeof source?.list !== "function")
     throw new OptionError("readLog takes a node's disk, or the path of its data folder.");
-  if (typeof options?.stateMachine?.commands?.decode !== "function")
-    throw new OptionError("readLog needs the option stateMachine, with a codec in commands.");
+  const { group, stateMachine = { commands: values<Command>() } } = options ?? {};
+  if (typeof stateMachine?.commands?.decode !== "function")
+    throw new OptionError("The stateMachine of readLog needs a codec in commands.");
   refuseUnknown("readLog", options, ["group", "stateMachine"], OptionError);
-  const { group, stateMachine } = options;
   new Checks(protocol.errors).limits({ group } as never);
   const disk = typeof source === "string" ? fileDisk(source) : source;
   const { log, snapshot, entries } = await peekWithRetries(disk, protocol, group);
@@ -90,7 +110,7 @@ export async function* readStoredLog<Command>(
   if (log.base.index > 0) yield recordOf(log.base, { kind: "compacted" });
   for (let index = log.base.index + 1; index <= log.lastIndex; index++) {
     const entry = entries.get(index)!;
-    yield recordOf(entry, contentOf(entry, stateMachine));
+    yield recordOf(entry, contentOf(entry, stateMachine.commands));
   }
 }
 
@@ -174,10 +194,7 @@ async function sharedRecords(
   return Array.from({ length: part.next - part.first }, (_, i) => bySequence.get(part.first + i)!).flat();
 }
 
-function contentOf<Command>(
-  { index, kind, data }: Entry,
-  { commands }: ReadLogOptions<Command>["stateMachine"],
-): Content<Command> {
+function contentOf<Command>({ index, kind, data }: Entry, commands: Decoder<Command>): Content<Command> {
   if (kind === EntryKind.NOOP) return { kind: "noop" };
   if (kind === EntryKind.WITHHELD) return { kind: "withheld" };
   if (kind === EntryKind.CONFIGURATION) {
@@ -192,6 +209,19 @@ function contentOf<Command>(
     if (logged.kind === "close") return { kind: "close-session", session: logged.session };
     bytes = logged.command;
     const once = logged.kind === "once" && { session: logged.session, sequence: logged.sequence };
+    if (isServiceCommand(bytes)) {
+      const entry = serviceCommands.decode(bytes);
+      const key = "key" in entry && { key: entry.key[0] };
+      const transaction = "id" in entry && { transaction: entry.id };
+      return {
+        kind: "service",
+        op: entry.op,
+        commands: commandsIn(entry) as Command[],
+        ...key,
+        ...transaction,
+        ...once,
+      };
+    }
     return { kind: "command", command: commands.decode(bytes), ...once };
   } catch (error) {
     // Such a command may be the reason for reading the log, so it must not hide the others.

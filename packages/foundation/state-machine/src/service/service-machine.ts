@@ -28,11 +28,13 @@ interface State {
 /** Neither `values()` nor `json()` decodes bytes that begin like this. */
 const head = /* @__PURE__ */ Uint8Array.of(0x1f, 0xfe);
 
+export const isServiceCommand = (bytes: Uint8Array): boolean => bytes[0] === head[0] && bytes[1] === head[1];
+
 /** The codec of a service's log entries. */
 export const serviceCommands: ByteCodec<ServiceCommand> = {
   encode: (command) => joined([head, ...piecesOf(command)]),
   decode(bytes) {
-    if (bytes[0] !== head[0] || bytes[1] !== head[1]) throw otherKind(false);
+    if (!isServiceCommand(bytes)) throw otherKind(false);
     return values<ServiceCommand>().decode(bytes.subarray(head.length));
   },
 };
@@ -82,7 +84,8 @@ function definitionOf(machine: object): Definition {
   return definition;
 }
 
-function commandsIn(command: ServiceCommand): readonly unknown[] {
+/** The user's commands in an entry. */
+export function commandsIn(command: ServiceCommand): readonly unknown[] {
   return command.op === "apply" ? [command.command] : command.op === "prepare" ? command.commands : [];
 }
 
@@ -108,6 +111,9 @@ class Step {
     if (command.op === "tick") return { is: "applied" };
     if (command.op !== "apply" && command.op !== "prepare")
       return this.#end(command.id, command.op === "commit");
+    // A second prepare would replace the commands of the first.
+    if (command.op === "prepare" && prepared.has(command.id))
+      return { is: "refused", reason: "The transaction has reached this shard through two nodes." };
     const { key } = command;
     const held = (): Key[] => [...prepared.values()].flatMap((one) => (one.key ? [one.key] : []));
     const known = key && outcomeOfKey(keys, held(), key, this.#limits);

@@ -25,7 +25,7 @@ export type ChosenShards = Chosen<ShardsOptions<unknown, unknown, unknown, unkno
 
 const isFunction = (value: unknown): boolean => typeof value === "function";
 
-export const shardsTable: OptionTable<ChosenShards> = {
+export const shardsTable: OptionTable<ShardsOptions<unknown, unknown, unknown, unknown, unknown>> = {
   stateMachine: {},
   log: { is: [isFunction, "be a function such as createRaftGroups"] },
   count: { default: 1, whole: true, max: 4_096 },

@@ -1,0 +1,181 @@
+import { sleep } from "@coterie/host";
+import { World } from "@coterie/simulation";
+import { KeyReusedError, PositionLostError, RefusedError, stateMachine } from "@coterie/state-machine";
+import test from "ava";
+import { connectGroup, createRaft, readLog, serveGroup } from "../../src/index.ts";
+
+const voters = ["n1", "n2", "n3"];
+const counting = stateMachine({
+  initial: { total: 0 },
+  check: (_, { add }) => (add < 0 ? "negative" : undefined),
+  apply(state, { add }, _at, emit) {
+    state.total += add;
+    emit(state.total);
+    return state.total;
+  },
+  query(state, query) {
+    if (query === "throw") throw new Error("no such query");
+    return state.total;
+  },
+});
+
+/** Three voters, a client on n4 that was told only of n1, and n5, which can be added. */
+async function cluster(limits = {}, sessions = {}) {
+  const log = (host, options) => createRaft(host, { ...options, sessions });
+  const world = new World({
+    seed: 1,
+    nodes: 5,
+    start: (host) =>
+      host.id === "n4"
+        ? connectGroup(host, { group: "count", members: ["n1"] })
+        : serveGroup(host, {
+            group: "count",
+            voters: host.id === "n5" ? [] : voters,
+            stateMachine: counting,
+            log,
+            ...limits,
+          }),
+  });
+  const call = (act) => world.call("n4", act);
+  await call((client) => client.read(null));
+  const leader = () => voters.find((id) => world.node(id)?.member.status().role === "leader");
+  return { world, call, leader };
+}
+
+test("service: a key has one outcome through members and clients", async (t) => {
+  const { world, call } = await cluster();
+  t.is(await call((client) => client.propose({ add: 5 }, { key: "a" })), 5);
+  t.is(await world.call("n2", (group) => group.propose({ add: 5 }, { key: "a" })), 5);
+  await t.throwsAsync(
+    call((client) => client.propose({ add: 6 }, { key: "a" })),
+    { instanceOf: KeyReusedError },
+  );
+  t.like(
+    await t.throwsAsync(
+      call((client) => client.propose({ add: -1 })),
+      { instanceOf: RefusedError },
+    ),
+    {
+      reason: "negative",
+      mayCommit: false,
+    },
+  );
+  await t.throwsAsync(
+    call((client) => client.read("throw")),
+    { message: "no such query" },
+  );
+  const records = await world.call("n1", () =>
+    Array.fromAsync(readLog(world.host("n1").disk, { group: "count" })),
+  );
+  t.like(
+    records.find(({ kind }) => kind === "service"),
+    { op: "apply", commands: [{ add: 5 }], key: "a" },
+  );
+});
+
+test("service: a command whose answer is lost goes to another member, and is applied once", async (t) => {
+  const { world, call, leader } = await cluster();
+  await call((client) => client.propose({ add: 1 }));
+  world.cut([[leader(), "n4"]]);
+  t.is(await call((client) => client.propose({ add: 10 })), 11);
+  const began = world.now;
+  for (let i = 0; i < 5; i++) await call((client) => client.propose({ add: 100 }));
+  t.true(world.now - began < 1_000, "the client stays away from the silent leader");
+  t.is(await call((client) => client.read(null)), 511);
+});
+
+test("service: mayCommit is false only if no attempt can have arrived", async (t) => {
+  const { world, call } = await cluster();
+  const heal = world.partition(["n4"], voters);
+  const fail = () =>
+    t.throwsAsync(
+      call((client) => client.propose({ add: 1 }, { timeoutMs: 3_000 })),
+      { name: "TimeoutError" },
+    );
+  t.false((await fail()).mayCommit, "it has no session yet");
+  heal();
+  await call((client) => client.propose({ add: 1 }));
+  world.cut(voters.map((id) => [id, "n4"]));
+  t.true((await fail()).mayCommit);
+  t.is(await world.call("n1", (group) => group.read(null)), 2);
+});
+
+test("service: a client replaces an expired session, but never repeats a command in doubt in a new one", async (t) => {
+  const { world, call } = await cluster({}, { sessionsMax: 1 });
+  const displace = () => world.call("n1", (group) => group.propose({ add: 0 }));
+  await call((client) => client.propose({ add: 1 }));
+  await displace();
+  t.is(await call((client) => client.propose({ add: 1 })), 2);
+  const heal = world.cut(voters.map((id) => [id, "n4"]));
+  let failed: Promise<Error> | undefined;
+  world.on("n4", (client) => (failed = client.propose({ add: 10 }).catch((error) => error)));
+  await world.runFor(100);
+  await displace();
+  await world.runFor(1_000);
+  heal();
+  t.true((await call(() => failed)).mayCommit);
+  t.is(await call((client) => client.read(null)), 12);
+});
+
+test("service: a restarted client finds the group after its given member has left", async (t) => {
+  const { world, call } = await cluster();
+  await world.call("n2", ({ member }) => member.addVoter("n5").then(() => member.removeVoter("n1")));
+  t.is(await call((client) => client.propose({ add: 1 })), 1);
+  await world.runFor(100);
+  for (const id of ["n1", "n4"]) world.crash(id, "process");
+  world.start("n4");
+  t.is(await call((client) => client.propose({ add: 1 })), 2);
+});
+
+test("service: the feed continues through a failover, and tells a consumer that it has fallen behind", async (t) => {
+  const { world, call, leader } = await cluster({ eventsMax: 4 });
+  const seen = [];
+  world.on("n4", async (client) => {
+    for await (const change of client.changes()) if (seen.push(change) === 3) break;
+  });
+  await call((client) => client.propose({ add: 1 }));
+  world.crash(leader(), "power");
+  for (const add of [1, 1]) await call((client) => client.propose({ add }));
+  await world.runFor(10_000);
+  t.deepEqual(
+    seen.map(({ event }) => event),
+    [1, 2, 3],
+  );
+  for (let i = 0; i < 6; i++) await call((client) => client.propose({ add: 1 }));
+  const next = (after) =>
+    call(async (client) => (await client.changes({ after })[Symbol.asyncIterator]().next()).value.event);
+  await t.throwsAsync(next(seen[2].position), { instanceOf: PositionLostError });
+  const { answer, position } = await call((client) => client.readAt(null));
+  await call((client) => client.propose({ add: 1 }));
+  t.deepEqual([answer, await next(position)], [9, 10]);
+  await t.throwsAsync(next("other/1/1/1"), { name: "OptionError" });
+});
+
+test("service: closing and aborting end open calls, and limits arrive as their own errors", async (t) => {
+  const { world, call } = await cluster({ keysMax: 1 });
+  await call((client) => client.propose({ add: 1 }, { key: "a" }));
+  await t.throwsAsync(
+    call((client) => client.propose({ add: 1 }, { key: "b" })),
+    { name: "BusyError" },
+  );
+  const large = { add: 1, filling: new Uint8Array(2 ** 20) };
+  await t.throwsAsync(
+    call((client) => client.propose(large)),
+    { name: "CommandTooLargeError" },
+  );
+  world.partition(["n4"], voters);
+  const endings = await call(async (client) => {
+    const stop = new AbortController();
+    const calls = [client.read(null, stop), client.propose({ add: 1 }), Array.fromAsync(client.changes())];
+    const ended = Promise.all(calls.map((one) => one.catch((error) => [error.name, error.mayCommit])));
+    await sleep(world.host("n4").clock, 100);
+    stop.abort();
+    await client.close();
+    return ended;
+  });
+  t.deepEqual(endings, [
+    ["AbortError", undefined],
+    ["StoppedError", true],
+    ["StoppedError", false],
+  ]);
+});
