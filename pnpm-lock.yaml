@@ -1478,6 +1478,9 @@ importers:
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
+      '@coterie/stack':
+        specifier: workspace:^
+        version: link:../stack
       '@coterie/test-support':
         specifier: workspace:*
         version: link:../../../tools/test-support
