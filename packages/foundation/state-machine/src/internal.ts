@@ -4,14 +4,13 @@ export { type DigestRequest, type DigestSteps, digestsAgree, type StateDigest } 
 export { inOnePiece } from "./replica.ts";
 export { reserveOf, reserveStartOf } from "./reserve.ts";
 export { isResultFailure, isThenable } from "./results.ts";
+export { isServiceCommand, serviceCommands } from "./service/codecs.ts";
 export { fingerprintOf } from "./service/fingerprint.ts";
 export type * from "./service/messages.ts";
 export { checkKey, errorOf } from "./service/outcome.ts";
 export {
   commandsIn,
-  isServiceCommand,
   type ServiceMachine,
-  serviceCommands,
   serviceMachine,
 } from "./service/service-machine.ts";
 export { type ShardAccess, shardsKey, shardsOf } from "./service/shard-access.ts";

@@ -5,11 +5,11 @@ import { atOnce } from "../callbacks.ts";
 import { OptionError } from "../errors.ts";
 import { isThenable } from "../results.ts";
 import { copy, type Parts, stateMachine } from "../simple/simple.ts";
-import type { ByteCodec, LogPosition, StateMachine } from "../state-machine.ts";
-import { joined, piecesOf, values } from "../values/values.ts";
+import type { LogPosition, StateMachine } from "../state-machine.ts";
+import { serviceCommands, serviceOutcomes } from "./codecs.ts";
 import { addEvent, emptyFeed, eventsAfter, type Feed, lastPosition } from "./feed.ts";
 import { expireKeys, type Keys, outcomeOfKey, storeKey } from "./keys.ts";
-import { otherKind, serviceMark } from "./mark.ts";
+import { serviceMark } from "./mark.ts";
 import type { Key, ServiceCommand, ServiceLimits, ServiceOutcome, ServiceQuery } from "./messages.ts";
 
 export type ServiceMachine = StateMachine<ServiceCommand, ServiceOutcome, ServiceQuery, unknown>;
@@ -25,20 +25,6 @@ interface State {
   readonly feed: Feed;
 }
 
-/** Neither `values()` nor `json()` decodes bytes that begin like this. */
-const head = /* @__PURE__ */ Uint8Array.of(0x1f, 0xfe);
-
-export const isServiceCommand = (bytes: Uint8Array): boolean => bytes[0] === head[0] && bytes[1] === head[1];
-
-/** The codec of a service's log entries. */
-export const serviceCommands: ByteCodec<ServiceCommand> = {
-  encode: (command) => joined([head, ...piecesOf(command)]),
-  decode(bytes) {
-    if (!isServiceCommand(bytes)) throw otherKind(false);
-    return values<ServiceCommand>().decode(bytes.subarray(head.length));
-  },
-};
-
 /** `machine` must be a result of `stateMachine`. `onEvent` is called for each new event. Throws `OptionError`. */
 export function serviceMachine(machine: object, onEvent: () => void = () => {}): ServiceMachine {
   const user = definitionOf(machine);
@@ -52,6 +38,7 @@ export function serviceMachine(machine: object, onEvent: () => void = () => {}):
       feed: emptyFeed(),
     }),
     commands: serviceCommands,
+    results: serviceOutcomes,
     apply: (state, command, at) => new Step(user, state, at, command.limits!, onEvent).run(command),
     query: (state, query) => answer(user, state, query),
     version,

@@ -150,3 +150,24 @@ test("service: a fingerprint ignores the order of fields, and stays the same in 
   t.is(new Set(different.map(fingerprintOf)).size, different.length);
   t.is(fingerprintOf({ account: "ada", amount: 5 }), -1233332005);
 });
+
+test("service: stored commands and outcomes keep their bytes", (t) => {
+  const { commands, results } = serviceMachine(stock);
+  const limits = [1, 2, 3];
+  const stored = [
+    [commands, { op: "apply", limits, command: 4 }, "1ffe10040401040204030404"],
+    [commands, { op: "apply", limits, command: 4, key: ["k", 5] }, "1ffe10050401040204030404100207016b0405"],
+    [
+      commands,
+      { op: "commit", id: "t", limits },
+      "1ffe110307026f700706636f6d6d69740702696407017407066c696d6974731003040104020403",
+    ],
+    [results, { is: "applied", result: undefined }, ""],
+    [results, { is: "applied", result: [7] }, "100110010407"],
+    [results, { is: "refused", reason: "no" }, "1102070269730707726566757365640706726561736f6e07026e6f"],
+  ];
+  for (const [codec, value, hex] of stored) {
+    t.is(codec.encode(value).toHex(), hex);
+    t.deepEqual(codec.decode(Uint8Array.fromHex(hex)), value);
+  }
+});
