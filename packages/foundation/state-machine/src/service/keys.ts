@@ -2,8 +2,11 @@
 import type { Key, ServiceLimits, ServiceOutcome } from "./messages.ts";
 
 export interface Keys {
-  /** In the order in which they were stored. */
-  readonly stored: Map<string, readonly [fingerprint: number, expiresAt: number, ServiceOutcome]>;
+  /** In the order in which they were stored. Most have only a result, which saves an object. */
+  readonly stored: Map<
+    string,
+    readonly [fingerprint: number, expiresAt: number, result: unknown, failure?: ServiceOutcome]
+  >;
   /** The log time of the next search for expired keys. */
   sweepAt: number;
 }
@@ -28,7 +31,8 @@ export function outcomeOfKey(
   [, keysMax]: ServiceLimits,
 ): ServiceOutcome | undefined {
   const found = stored.get(key);
-  if (found) return found[0] === fingerprint ? found[2] : { is: "reused" };
+  if (found)
+    return found[0] === fingerprint ? (found[3] ?? { is: "applied", result: found[2] }) : { is: "reused" };
   const holder = held.find(([other]) => other === key);
   if (holder) return { is: holder[1] === fingerprint ? "held" : "reused" };
   return stored.size + held.length >= keysMax ? { is: "full" } : undefined;
@@ -41,5 +45,11 @@ export function storeKey(
   time: number,
   [keyTimeoutMs]: ServiceLimits,
 ): void {
-  stored.set(key, [fingerprint, time + keyTimeoutMs, outcome]);
+  const expiresAt = time + keyTimeoutMs;
+  stored.set(
+    key,
+    outcome.is === "applied"
+      ? [fingerprint, expiresAt, outcome.result]
+      : [fingerprint, expiresAt, undefined, outcome],
+  );
 }
