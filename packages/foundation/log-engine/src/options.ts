@@ -39,7 +39,7 @@ export interface LogOptions<Command, Result, Query, Answer> {
   readonly trailingEntries?: number;
   /** Maximum total size of the trailing entries. Default: 16 MiB. */
   readonly trailingBytes?: number;
-  /** The size of a journal segment file. Disk space is freed in whole segments. Default: 16 MiB. */
+  /** Journal segment files double from 128 KiB up to this size. Disk space is freed in whole segments. Default: 16 MiB. */
   readonly journalSegmentBytes?: number;
   /**
    * Maximum number of concurrent journal writes, from 1 to 4. Higher values reduce latency under load but use more CPU.

@@ -10,6 +10,7 @@ import "./disk/disk.contract.cases.ts";
 import "./disk/disk-room.cases.ts";
 import "./files.model.cases.ts";
 import "./disk/full-disk.cases.ts";
+import "./journal/growing-segments.cases.ts";
 import "./journal/healing-journal.cases.ts";
 import "./inputs.cases.ts";
 import "./journal/journal.cases.ts";

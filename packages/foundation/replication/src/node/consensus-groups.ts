@@ -99,7 +99,7 @@ export interface ConsensusGroupsOptions {
   readonly leaderPlacement?: boolean;
   /** Maximum size of an encoded command in any group. Default: 1 MiB. */
   readonly commandBytesMax?: number;
-  /** The size of a journal segment file. Disk space is freed in whole segments. Default: 16 MiB. */
+  /** Journal segment files double from 128 KiB up to this size. Disk space is freed in whole segments. Default: 16 MiB. */
   readonly journalSegmentBytes?: number;
   /** The approximate journal size above which old records that are still needed are moved to the end. Default: 256 MiB. */
   readonly journalBytesMax?: number;

@@ -6,7 +6,7 @@ import type { NewRecord } from "./record-parts.ts";
 import { recover } from "./recovery/recovery.ts";
 import { demandExtent, ExtentFile, readExtent } from "./segments/extent.ts";
 import type { Excerpt, RecordPlace } from "./segments/read.ts";
-import { createSegment, findSegments, type Segment } from "./segments/segment.ts";
+import { createSegment, findSegments, plannedBytes, type Segment } from "./segments/segment.ts";
 import { openAsOnlyWriter } from "./single-writer.ts";
 
 /**
@@ -83,12 +83,13 @@ export interface Journal extends AsyncDisposable {
  */
 export async function openJournal(disk: Disk, options: JournalOptions): Promise<Journal> {
   const settings = journalSettings(options);
-  const { folder, identity, segmentBytes: bytes, replay, replayReuses } = settings;
+  const { folder, identity, segmentBytes, replay, replayReuses } = settings;
   return openAsOnlyWriter(disk, folder, async (closed) => {
     const found = await findSegments(disk, folder, identity);
     const hash = identityHash(identity);
     const known = settings.extent === "check" ? await readExtent(disk, folder, hash) : undefined;
     if (known && found.length === 0) demandExtent(folder, known, [], 0);
+    const bytes = plannedBytes(0, segmentBytes);
     const first = found[0] ?? (await createSegment(disk, folder, { base: 0, bytes, identity }));
     const segments: [Segment, ...Segment[]] = [first, ...found.slice(1)];
     const tail = await recover(disk, segments, hash, replay, replayReuses, (end) => {

@@ -21,7 +21,7 @@ export interface JournalOptions {
   readonly replayReuses?: boolean | undefined;
   /** The owner, such as `cluster/node`. No other owner can open the journal. At most 128 bytes of UTF-8. Default: `""`. */
   readonly identity?: string | undefined;
-  /** Size of a segment file, a multiple of 4096 from 8192 to 2^28. Default: 16 MiB. */
+  /** Segment files begin at 128 KiB and double up to this size, a multiple of 4096 from 8192 to 2^28. Default: 16 MiB. */
   readonly segmentBytes?: number | undefined;
   /** The maximum record size in bytes, at most `segmentBytes` - 4120. Default: a quarter of a segment. */
   readonly recordBytesMax?: number | undefined;

@@ -1,6 +1,7 @@
 import test from "ava";
 import * as fc from "fast-check";
 import { type Journal, memoryDisk } from "../../src/index.ts";
+import { createSegment } from "../../src/journal/segments/segment.ts";
 import { numberOf, openNumbered, record } from "../support/records.ts";
 
 /** Numbers of the records from `position` to the end, read in pieces of `bytesMax`. */
@@ -135,6 +136,9 @@ test("a journal opens after it has rolled over 4 GiB without a record", async (t
     };
     return file;
   };
+  // After a whole segment, all segments have the size that this disk reports.
+  await disk.createFolder("journal");
+  await createSegment(disk, "journal", { base: 0, bytes: segmentBytes, identity: "" });
   await using former = (await openNumbered(disk, { segmentBytes })).journal;
   await former.append([record(0)]);
   for (let rolls = 0; rolls < 257; rolls++) await former.trim((await former.roll!()) - segmentBytes);

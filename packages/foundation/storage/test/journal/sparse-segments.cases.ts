@@ -1,6 +1,7 @@
 import { idle, ManualClock } from "@coterie/test-support";
 import test from "ava";
 import { DiskFullError, diskRoomOf, memoryDisk, openHealingJournal, openJournal } from "../../src/index.ts";
+import { createSegment } from "../../src/journal/segments/segment.ts";
 import { CrashDisk, chance } from "../support/crash-disk.ts";
 import { numberOf, record } from "../support/records.ts";
 
@@ -55,6 +56,11 @@ function pagedDisk(disk = memoryDisk()) {
 }
 
 async function opened(disk, open = openJournal, changes = {}) {
+  // Only segments of full size can be sparse, so the journal begins with one.
+  if ((await disk.list("j")).length === 0) {
+    await disk.createFolder("j");
+    await createSegment(disk, "j", { base: 0, bytes: segmentBytes, identity: "" });
+  }
   const clock = new ManualClock();
   const room = diskRoomOf({ clock, health: { impair: () => () => {} } });
   const numbers = [];

@@ -27,6 +27,22 @@ export function endOf(segment: Segment): number {
   return segment.base + segment.bytes;
 }
 
+/** The size of a journal's first segment. A segment below the configured size is a multiple of this. */
+const smallBytes = 128 * 1024;
+
+/** The smallest segment for a write that needs a file of `neededBytes`. */
+export function fittingBytes(neededBytes: number, segmentBytes: number): number {
+  return Math.min(segmentBytes, Math.ceil(neededBytes / smallBytes) * smallBytes);
+}
+
+/**
+ * The size of the segment at position `base`, which doubles from one segment to the next. It follows from the position, so that
+ * the small segments of a full disk do not make the growth begin again.
+ */
+export function plannedBytes(base: number, segmentBytes: number): number {
+  return fittingBytes(base + smallBytes, segmentBytes);
+}
+
 const suffix = ".journal";
 const segmentPattern = /^\d{16}\.journal$/;
 /** The name of a segment that is not complete yet. */

@@ -11,13 +11,19 @@ import { identityHash, segmentHeaderBytes } from "../format.ts";
 import type { JournalSettings } from "../options.ts";
 import type { ExtentFile } from "./extent.ts";
 import { type Excerpt, type RecordPlace, readExcerpt, readPlaces } from "./read.ts";
-import { createSegment, endOf, inspectSegment, type Segment, type UsedSegment } from "./segment.ts";
+import {
+  createSegment,
+  endOf,
+  fittingBytes,
+  inspectSegment,
+  plannedBytes,
+  type Segment,
+  type UsedSegment,
+} from "./segment.ts";
 import { SparsePolicy } from "./sparse-policy.ts";
 
 /** How much `verify` reads in one step. */
 const verifyBytes = 256 * 1024;
-/** If the disk has no room for a whole segment, the segment's size is a multiple of this. */
-const smallBytes = 128 * 1024;
 
 /** The segments of an open journal. Reads them, creates the next segment ahead of time and removes old segments. */
 export class Segments {
@@ -116,15 +122,24 @@ export class Segments {
   }
 
   /** Starts creating the next segment, unless that has already begun. `advance` reports any failure. */
-  prepare(): void {
+  prepare(neededBytes: number = 0): void {
     if (this.#preparing) return;
-    this.#preparing = this.#sparse.isWanted
-      ? this.#sparse.secureRoom().then((isSparse) => this.#make(this.#settings.segmentBytes, isSparse))
-      : this.#make();
+    const bytes = this.#nextBytes(neededBytes);
+    // The reserve would be larger than a journal that is still growing.
+    const maySkipZeros = bytes === this.#settings.segmentBytes && this.#sparse.isWanted;
+    this.#preparing = maySkipZeros
+      ? this.#sparse.secureRoom().then((isSparse) => this.#make(bytes, isSparse))
+      : this.#make(bytes);
     this.#preparing.catch((error: unknown) => {
       this.#lacksNext = isDiskFull(error);
       if (this.#lacksNext) this.#settings.room?.makeRoom();
     });
+  }
+
+  #nextBytes(neededBytes: number): number {
+    const { segmentBytes } = this.#settings;
+    const planned = plannedBytes(endOf(this.#used.at(-1)!), segmentBytes);
+    return Math.max(planned, fittingBytes(neededBytes, segmentBytes));
   }
 
   /** Gives up the prepared segment. Its space may let a state become durable, after which the journal can be trimmed. */
@@ -141,12 +156,12 @@ export class Segments {
   }
 
   /**
-   * Moves on to the next segment, for a write that needs a file of `neededBytes`. Without the option `room`, rejects with
-   * `JournalFullError` if there is no space, and may then be called again.
+   * Moves on to the next segment, for a write that needs a file of `neededBytes`. A segment that was prepared earlier may be
+   * smaller. Without the option `room`, rejects with `JournalFullError` if there is no space, and may then be called again.
    */
   async advance(neededBytes: number): Promise<Segment> {
     this.#isAdvancing = true;
-    this.prepare();
+    this.prepare(neededBytes);
     try {
       // The segment may have been prepared long ago.
       const next = await this.#preparing!.then(({ path }) =>
@@ -207,10 +222,11 @@ export class Segments {
   /** Tries again if the prepared segment is damaged, or if the disk was full: there may be space now. */
   async #makeAgain(error: unknown, neededBytes: number): Promise<Segment> {
     if (!isDiskFull(error) && !isDamage(error) && !isFileNotFound(error)) throw error;
-    const { room, segmentBytes: bytes } = this.#settings;
-    const small = Math.min(bytes, Math.ceil(neededBytes / smallBytes) * smallBytes);
+    const { room, segmentBytes } = this.#settings;
+    const bytes = this.#nextBytes(neededBytes);
+    const small = fittingBytes(neededBytes, segmentBytes);
     try {
-      if (room === undefined) return await this.#make();
+      if (room === undefined) return await this.#make(bytes);
       return await room.retry(() => this.#make(isDiskFull(error) ? small : bytes), this.#patience.signal);
     } catch (cause) {
       if (!isDiskFull(cause)) throw cause;
@@ -221,7 +237,7 @@ export class Segments {
     }
   }
 
-  #make(bytes: number = this.#settings.segmentBytes, isSparse: boolean = false): Promise<Segment> {
+  #make(bytes: number, isSparse: boolean = false): Promise<Segment> {
     const { folder, identity } = this.#settings;
     return createSegment(this.#disk, folder, { base: endOf(this.#used.at(-1)!), bytes, identity }, isSparse);
   }
