@@ -73,6 +73,11 @@ export interface ChangeOptions extends Wait {
    * this majority needs must still answer once. Default: false, which refuses such a change.
    */
   readonly force?: boolean | undefined;
+  /**
+   * With this, `remove`, `replace` and `transferLeadership` throw `NotLeaderError` instead of asking the leader. Set it for a
+   * decision that this member has made as the leader, which may be outdated under the next one. Default: false.
+   */
+  readonly leaderOnly?: boolean | undefined;
 }
 
 /** The new members of a group. Nodes in neither list are removed. */
@@ -194,10 +199,10 @@ export interface Consensus<Command, Result, Query, Answer>
   /**
    * Transfers the leadership to another voter, by default to the most up-to-date voter. Resolves once this member has learned
    * of the new leader. Fails as soon as the transfer cannot succeed: there is no other voter, the named voter already leads, or
-   * the successor does not respond, refuses, or loses the election. Throws `NotLeaderError`, `MembersChangeError`,
+   * the successor does not respond, refuses, or loses the election. Call it on any member. Throws `MembersChangeError`,
    * `TransferFailedError`, `OptionError`, `TimeoutError`, `StoppedError`, or the signal's reason.
    */
-  transferLeadership(to?: NodeId, wait?: Wait): Promise<void>;
+  transferLeadership(to?: NodeId, wait?: Omit<ChangeOptions, "force">): Promise<void>;
   /**
    * Tells this member that the leader has failed. This member then votes for the next candidate without waiting for an election
    * timeout. With `leaseReads`, the member first waits until no lease can rely on it. Does nothing on the leader.
@@ -222,9 +227,12 @@ export interface Consensus<Command, Result, Query, Answer>
   addWitness(id: NodeId, address?: string, wait?: ChangeOptions): Promise<void>;
   /** Makes a learner a voter once it has caught up. Without `timeoutMs`, it waits as long as the learner makes progress. */
   promote(id: NodeId, wait?: ChangeOptions): Promise<void>;
-  /** Removes a voter or learner. A leader that removes itself transfers the leadership. Warns if the node is no member. */
+  /**
+   * Removes a voter or learner. A leader that removes itself transfers the leadership. Warns if the node is no member. On a
+   * member that does not lead, it works like `removeVoter`.
+   */
   remove(id: NodeId, wait?: ChangeOptions): Promise<void>;
-  /** Replaces a member. The new member catches up first, then the two are exchanged in one step. */
+  /** Replaces a member. The new member catches up first, then the two are exchanged in one step. Call it on any member. */
   replace(leaving: NodeId, joining: NodeId, address?: string, wait?: ChangeOptions): Promise<void>;
   status(): ConsensusStatus;
   /** Returns a function that removes the listener. */

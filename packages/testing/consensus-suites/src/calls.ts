@@ -56,7 +56,7 @@ const hows: readonly ShakeCall["how"][] = ["transfer", "transfer", "campaign", "
 
 /** Sends the call to the given node, which is usually not the leader. */
 async function shake(member: RegistersMember, { how }: ShakeCall, wait: Wait): Promise<void> {
-  if (how === "transfer") await member.transferLeadership(undefined, wait);
+  if (how === "transfer") await member.transferLeadership(undefined, { ...wait, leaderOnly: true });
   else if (how === "forget") member.forgetLeader();
   else member.campaign();
 }

@@ -26,6 +26,7 @@ const documented = [
   "consistency",
   "maxStalenessMs",
   "force",
+  "leaderOnly",
 ];
 const known = new Set([...documented, "raisesTo", "endsAtSilence", "timeLimit", "caller"]);
 

@@ -153,7 +153,9 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       timeoutMs: limits.timeoutMs,
     };
     this.#membership = new Membership(membership);
-    this.#voterCalls = new VoterCalls(membership, random.fork(`add-voter/${epoch}`));
+    this.#voterCalls = new VoterCalls(membership, random.fork(`add-voter/${epoch}`), (to) =>
+      this.transferLeadership(to, { leaderOnly: true, timeoutMs: placingMsMax }),
+    );
     this.#health = new MemberHealth({
       host,
       group,
@@ -355,7 +357,19 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   }
 
   remove(id: NodeId, wait: ChangeOptions = {}): Promise<void> {
+    if (this.#forwards(wait)) return this.#removing(id, () => this.#forward("remove", id, "", wait));
     return this.#removing(id, () => this.#membership.remove(id, this.#calls.checked("remove", wait)));
+  }
+
+  /** A call that begins on the leader stays there, and fails if the leadership is lost. */
+  #forwards(wait: ChangeOptions): boolean {
+    return !wait?.leaderOnly && this.inspect().role !== "leader";
+  }
+
+  async #forward(...[kind, id, address, wait, leaving]: Parameters<VoterCalls["call"]>): Promise<void> {
+    this.#log.demandOpen();
+    const checked = this.#calls.checked(kind, wait);
+    await this.#voterCalls.call(kind, id, address, checked, leaving).catch(this.#removal.explain);
   }
 
   async removeVoter(id: NodeId, wait: ChangeOptions = {}): Promise<void> {
@@ -376,12 +390,14 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   }
 
   replace(leaving: NodeId, joining: NodeId, address = "", wait: ChangeOptions = {}): Promise<void> {
+    if (this.#forwards(wait)) return this.#forward("replace", joining, address, wait, leaving);
     return rejecting(() =>
       this.#membership.replace(leaving, joining, address, this.#calls.checked("replace", wait)),
     );
   }
 
-  async transferLeadership(to?: NodeId, wait: Wait = {}): Promise<void> {
+  async transferLeadership(to?: NodeId, wait: Omit<ChangeOptions, "force"> = {}): Promise<void> {
+    if (this.#forwards(wait)) return this.#forward("transferLeadership", to ?? "", "", wait);
     this.#log.demandOpen();
     wait.signal?.throwIfAborted();
     await this.#transfer(

@@ -165,7 +165,8 @@ test("a leader refuses to replace itself by itself, and stays a voter", async (t
   const group = new Group();
   const leader = await group.lead();
   await group.put(leader, "begin");
-  const refusal = (id: string) => t.throwsAsync(group.ask(group.world.node(id)!.replace(id, id)));
+  const refusal = (id: string) =>
+    t.throwsAsync(group.ask(group.world.node(id)!.replace(id, id, "", { leaderOnly: true })));
   t.like(await refusal(leader), { reason: "is-voter", mayCommit: false });
   t.like(await refusal(group.world.ids.find((id) => id !== leader)!), { name: "NotLeaderError" });
   t.like(group.status(leader), { role: "leader", voters: group.world.ids });

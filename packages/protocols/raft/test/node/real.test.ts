@@ -67,7 +67,9 @@ test.serial("the leadership is transferred without waiting for an election timeo
   t.is(await session.propose({ add: 1 }), 1);
   const leader = group.get("a").status().leader!;
   const other = group.voters.find((id) => id !== leader)!;
-  await t.throwsAsync(group.get(other).transferLeadership(), { instanceOf: NotLeaderError });
+  await t.throwsAsync(group.get(other).transferLeadership(undefined, { leaderOnly: true }), {
+    instanceOf: NotLeaderError,
+  });
   await t.throwsAsync(group.get(other).verifyLeader(), { instanceOf: NotLeaderError });
   await group.get(leader).verifyLeader();
   await group.get(other).barrier();

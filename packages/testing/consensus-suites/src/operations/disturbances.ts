@@ -165,7 +165,7 @@ export const transfer: Action = (site, random, group) => {
       () =>
         void site
           .member(leader, group)
-          ?.transferLeadership(to, { timeoutMs })
+          ?.transferLeadership(to, { timeoutMs, leaderOnly: true })
           .catch(() => {}),
     );
   }

@@ -106,9 +106,13 @@ export async function remove(site: Site, random: Random, group: Group): Promise<
         leaving,
         joining: [id],
         text: `replace(${leaving}, ${id})`,
-        call: (member, wait) => member.replace(leaving, id, undefined, wait),
+        call: (member, wait) => member.replace(leaving, id, undefined, { ...wait, leaderOnly: true }),
       };
-    return { leaving, text: `remove(${leaving})`, call: (member, wait) => member.remove(leaving, wait) };
+    return {
+      leaving,
+      text: `remove(${leaving})`,
+      call: (member, wait) => member.remove(leaving, { ...wait, leaderOnly: true }),
+    };
   });
   return done?.leaving;
 }

@@ -169,4 +169,75 @@ export function testRemoveVoter(name, create) {
     g.world.partition(["n1"], ["n2", "n3"]);
     t.is((await g.remove("n1", "n4", { timeoutMs: 500 })).name, "TimeoutError");
   });
+
+  /** n1 leads n2 and n3. n4 runs, and is no member. */
+  async function withSpare() {
+    const g = await founded(create, { nodes: 4 });
+    for (const id of ["n2", "n3"]) await g.add("n1", id);
+    await g.world.runFor(2_000);
+    return g;
+  }
+
+  test.serial(`${name}: a follower removes and replaces members, also itself and the leader`, async (t) => {
+    const g = await withSpare();
+    const replace = (on, ...ids) => g.run(on, (member) => member.replace(...ids));
+    const voters = () => g.status("n2").voters.toSorted().join();
+    t.like(await replace("n2", "n3", "n1"), { name: "MembersChangeError", reason: "is-voter" });
+    const unknown = await replace("n2", "n9", "n4");
+    t.deepEqual([unknown.reason, unknown.message.includes("n9")], ["no-voter", true]);
+    t.is(await replace("n2", "n3", "n3"), "done");
+    t.is(voters(), "n1,n2,n3");
+    for (const _ of ["once", "again"]) t.is(await replace("n3", "n3", "n4"), "done");
+    t.is(voters(), "n1,n2,n4");
+    t.is(await replace("n2", "n1", "n3"), "done");
+    t.is(voters(), "n2,n3,n4");
+    await g.world.runFor(3_000);
+    const follower = g.leader() === "n2" ? "n3" : "n2";
+    t.is(await g.run(follower, (member) => member.remove("n4")), "done");
+    t.like(g.status(follower), { voters: { length: 2 }, learners: { length: 0 } });
+    t.is(await g.write(1, 1), "done");
+  });
+
+  test.serial(`${name}: a follower replaces a leader that has just died`, async (t) => {
+    const g = await withSpare();
+    g.world.crash("n1");
+    t.is(await g.run("n2", (member) => member.replace("n1", "n4")), "done");
+    t.deepEqual(g.status("n2").voters, ["n2", "n3", "n4"]);
+  });
+
+  test.serial(
+    `${name}: a follower has the leadership transferred, or gets the leader's refusal`,
+    async (t) => {
+      const g = await withSpare();
+      const transfer = (on, to) => g.run(on, (member) => member.transferLeadership(to));
+      t.like(await transfer("n2", "n1"), { name: "TransferFailedError", reason: "leads" });
+      t.like(await transfer("n2", "n4"), { name: "MembersChangeError", reason: "no-voter" });
+      for (const to of ["n3", "n2"]) {
+        t.is(await transfer("n2", to), "done");
+        t.is(g.status("n2").leader, to);
+      }
+      await g.world.runFor(1_000);
+      const { term } = g.status("n2");
+      t.is(await transfer("n3"), "done");
+      const { leader, term: next } = g.status("n3");
+      await g.world.runFor(2_000);
+      t.true(leader !== "n2" && next > term);
+      t.like(g.status(leader), { role: "leader", term: next });
+      g.world.crash("n2");
+      const follower = leader === "n1" ? "n3" : "n1";
+      t.like(await transfer(follower, "n2"), { name: "TransferFailedError", reason: "unreachable" });
+    },
+  );
+
+  test.serial(`${name}: leaderOnly and changeMembers never ask the leader`, async (t) => {
+    const g = await withSpare();
+    const here = { leaderOnly: true };
+    for (const call of [
+      (member) => member.remove("n3", here),
+      (member) => member.replace("n3", "n4", "", here),
+      (member) => member.transferLeadership("n3", here),
+      (member) => member.changeMembers({ voters: ["n1", "n2"] }),
+    ])
+      t.like(await g.run("n2", call), { name: "NotLeaderError", leader: "n1" });
+  });
 }

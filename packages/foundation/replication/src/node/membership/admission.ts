@@ -4,7 +4,7 @@ import type { AdmissionAnswer, AdmissionRequest } from "../../gen/leader.ts";
 import { CatchUp } from "./catch-up.ts";
 import { describeReach, type MembershipParts, without } from "./member-changes.ts";
 
-export type Outcome = Pick<AdmissionAnswer, "isDone" | "refusal" | "text">;
+export type Outcome = Pick<AdmissionAnswer, "isDone" | "refusal" | "text" | "failure">;
 
 export const changing: Outcome = { text: "A change of members is not complete yet." };
 
@@ -82,7 +82,7 @@ export class Admission {
     const hasVote = members.isVoter(id) && !isUncounted?.(id);
     if (hasVote && (id === self || matchIndex(id) >= members.index)) return { isDone: true };
     if (!members.isVoter(id) && this.#catchUp.isDone(clock.now(), timeoutFor(id)))
-      return this.#change(asVoter, request);
+      return this.#change({ ...asVoter, voters: without(asVoter.voters, request.leaving) }, request);
     return { text: `${id} has not caught up: it has ${matchIndex(id)} of ${commitIndex} entries.` };
   }
 

@@ -8,13 +8,31 @@ import type { AdmissionAnswer, AdmissionRequest, ReadRequest, ReadResponse } fro
 import { Admission } from "./admission.ts";
 import type { MembershipParts } from "./member-changes.ts";
 import { Removal } from "./removal.ts";
+import { Replacement } from "./replacement.ts";
+import { RequestedTransfer, type Transfer } from "./requested-transfer.ts";
 
-// The caller of `addVoter` or `removeVoter` repeats its request to the current leader until the change is committed. Requests and
+// The calling member repeats its request to the current leader until the change is complete. Requests and
 // answers travel in the messages of reads, which every protocol has. The core never sees them.
 
-type Kind = "addVoter" | "removeVoter";
+/** The field of `ReadRequest` that carries each kind of call. */
+const fields = {
+  addVoter: "admission",
+  removeVoter: "removal",
+  remove: "removal",
+  replace: "replacement",
+  transferLeadership: "transfer",
+} as const;
+
+type Kind = keyof typeof fields;
+type Field = (typeof fields)[Kind];
+
+/** The leader's side of a call. */
+interface Change {
+  step(request: AdmissionRequest): AdmissionAnswer;
+}
 
 type Refusal = ConstructorParameters<ConsensusErrors["MembersChangeError"]>[0];
+type Failure = ConstructorParameters<ConsensusErrors["TransferFailedError"]>[1];
 
 interface Call {
   readonly kind: Kind;
@@ -25,7 +43,15 @@ interface Call {
   deadline: number;
   /** The latest answer, and the term of its leader. */
   last?: AdmissionAnswer & { readonly term: number };
+  /** For a transfer: the leader that is to hand over. */
+  formerLeader: NodeId | null;
   cancel?: Cancel;
+}
+
+/** The node that is no member after the call, if there is one. */
+function leavingIn(field: Field, { id, leaving }: AdmissionRequest): NodeId | undefined {
+  if (field === "removal") return id;
+  return field === "replacement" && leaving !== id ? leaving : undefined;
 }
 
 /** A leader serves this many calls at once. Further calls wait. */
@@ -33,18 +59,19 @@ const servedMax = 1_024;
 /** A leader drops its side of a call after this many election timeouts without a request. */
 const servedTimeouts = 3;
 
-/** Carries the calls of `addVoter` and `removeVoter` from any member to the leader. */
+/** Carries changes of the voters, and transfers of the leadership, from any member to the leader. */
 export class VoterCalls {
   readonly #parts: MembershipParts;
+  readonly #transfer: Transfer;
   readonly #waiting: Waiting<void>;
   readonly #calls: Map<number, Call> = new Map();
-  readonly #served: Map<string, { readonly change: Admission | Removal; readonly cancel: Cancel }> =
-    new Map();
+  readonly #served: Map<string, { readonly change: Change; readonly cancel: Cancel }> = new Map();
   #send: (to: NodeId, body: MessageBody) => void = () => {};
   #next: number;
   #isStopped = false;
 
-  constructor(parts: MembershipParts, random: Random) {
+  constructor(parts: MembershipParts, random: Random, transfer: Transfer) {
+    this.#transfer = transfer;
     this.#parts = parts;
     this.#waiting = new Waiting(parts.clock);
     // An answer to an earlier process must not end a call.
@@ -61,22 +88,27 @@ export class VoterCalls {
         const { body, term } = message;
         const request = body?.$case === "readRequest" ? (body.value as ReadRequest) : undefined;
         const response = body?.$case === "readResponse" ? (body.value as ReadResponse) : undefined;
-        if (request?.admission) this.#onRequest("addVoter", from, term, request.admission);
+        if (request?.admission) this.#onRequest("admission", from, term, request.admission);
+        else if (request?.replacement) this.#onRequest("replacement", from, term, request.replacement);
+        else if (request?.transfer) this.#onRequest("transfer", from, term, request.transfer);
         else if (request?.removal)
-          this.#onRequest("removeVoter", from, term, { ...request.removal, address: "", wasMember: false });
+          this.#onRequest("removal", from, term, { ...request.removal, address: "", wasMember: false });
         else if (response?.admission) this.#onAnswer(from, term, response.admission);
         else receiver(from, message);
       });
     return channel;
   }
 
-  /** A removal has no `address`. */
-  async call(kind: Kind, id: NodeId, address: string, wait: ChangeOptions): Promise<void> {
+  /** Only an addition and a replacement have an `address`. For a transfer to any voter, `id` is empty. */
+  async call(kind: Kind, id: NodeId, address: string, wait: ChangeOptions, leaving?: NodeId): Promise<void> {
     const { errors, clock, core, connect } = this.#parts;
     const checks = new Checks(errors);
-    checks.name("A member's id", id);
+    if (kind !== "transferLeadership" || id !== "") checks.name("A member's id", id);
+    if (kind === "replace") checks.name("A member's id", leaving!);
     if (typeof address !== "string")
-      throw new errors.OptionError("The address must be a string. Call addVoter(id, address, options).");
+      throw new errors.OptionError(
+        `The address must be a string. Call ${kind}(${leaving ? "leaving, joining" : "id"}, address, options).`,
+      );
     checks.wait(wait);
     wait.signal?.throwIfAborted();
     if (address !== "" && id !== core.inspection.id) connect(id, address);
@@ -84,7 +116,8 @@ export class VoterCalls {
     const number = this.#next++;
     const call: Call = {
       kind,
-      request: { call: number, id, address, force, membersIndex: 0, wasMember: false },
+      request: { call: number, id, address, force, membersIndex: 0, wasMember: false, leaving },
+      formerLeader: core.inspection.leader,
       isPatient: wait.timeoutMs === undefined,
       timeoutMs,
       deadline: clock.now() + timeoutMs,
@@ -106,7 +139,10 @@ export class VoterCalls {
     const { id: self, leader, term, members } = core.inspection;
     const { kind, request, last } = call;
     const now = clock.now();
-    const isLeaving = kind === "removeVoter" && request.id === self;
+    const field = fields[kind];
+    const isLeaving = leavingIn(field, request) === self;
+    if (field === "transfer" && this.#isTransferred(call))
+      return this.#waiting.answer(request.call, undefined);
     // The caller's own `status()` should show the change. But a removed node gets no further entries.
     if (last?.isDone && (isLeaving || members.index >= last.membersIndex || now >= call.deadline))
       return this.#waiting.answer(request.call, undefined);
@@ -119,17 +155,26 @@ export class VoterCalls {
       touch();
     }
     const asked = { ...request, membersIndex: last?.membersIndex ?? members.index };
-    if (leader === self) return this.#onRequest(kind, self, term, asked);
-    const field = kind === "addVoter" ? "admission" : "removal";
+    if (leader === self) return this.#onRequest(field, self, term, asked);
     const value: ReadRequest = { ticket: 0, [field]: asked };
     // A removed node does not learn of the next leader, so it asks all voters.
     for (const to of new Set([leader ?? self, ...(isLeaving ? members.voters : [])]))
       if (to !== self) this.#send(to, { $case: "readRequest", value });
   }
 
+  #isTransferred(call: Call): boolean {
+    const { leader } = this.#parts.core.inspection;
+    const { id: to } = call.request;
+    if (leader === null) return false;
+    if (to === "") call.formerLeader ??= leader;
+    else if (leader !== to) call.formerLeader = leader;
+    return leader !== call.formerLeader;
+  }
+
   #timedOut({ kind, request, last, timeoutMs, isPatient }: Call): Error {
     const { id, leader, term, members } = this.#parts.core.inspection;
-    const what = `${kind}("${request.id}") in group "${this.#parts.group}"`;
+    const ids = [request.leaving, request.id].flatMap((one) => (one ? `"${one}"` : []));
+    const what = `${kind}(${ids.join(", ")}) in group "${this.#parts.group}"`;
     const error = new this.#parts.errors.TimeoutError(what, timeoutMs, leader, true);
     let reason = "No leader answers: is a majority of the voters up?";
     if (leader !== null && last?.term === term && last.text) reason = last.text;
@@ -140,21 +185,16 @@ export class VoterCalls {
   }
 
   #onAnswer(from: NodeId, term: number, answer: AdmissionAnswer): void {
-    const { errors, core, clock } = this.#parts;
+    const { core, clock } = this.#parts;
     const call = this.#calls.get(answer.call);
     if (call === undefined || call.last?.isDone) return;
     // A quorum has confirmed the leader that reports a removal, even if this node does not know that leader.
-    const isConfirmed = call.kind === "removeVoter" && answer.isDone;
+    const isConfirmed = answer.isDone && leavingIn(fields[call.kind], call.request) !== undefined;
     if (!isConfirmed && (from !== core.inspection.leader || term !== core.inspection.term)) return;
     const { request, last } = call;
-    const { refusal, text, advances, membersIndex } = answer;
-    if (refusal !== undefined) {
-      const error =
-        refusal === "address"
-          ? new errors.OptionError(`The leader ${from} cannot use the address of ${request.id}. ${text}`)
-          : new errors.MembersChangeError(refusal as Refusal, request.id, text);
-      return this.#waiting.refuse(request.call, error);
-    }
+    const { refusal, advances, membersIndex } = answer;
+    if (refusal !== undefined)
+      return this.#waiting.refuse(request.call, this.#refused(from, request, answer));
     const hasAdvanced = last === undefined || advances > last.advances || membersIndex > last.membersIndex;
     if (call.isPatient && hasAdvanced) call.deadline = clock.now() + call.timeoutMs;
     request.wasMember ||= answer.isMember;
@@ -164,29 +204,39 @@ export class VoterCalls {
     this.#ask(call);
   }
 
-  #onRequest(kind: Kind, from: NodeId, term: number, request: AdmissionRequest): void {
+  #refused(leader: NodeId, { id, leaving = id }: AdmissionRequest, answer: AdmissionAnswer): Error {
+    const { errors } = this.#parts;
+    const { refusal, text, failure } = answer;
+    if (refusal === "address")
+      return new errors.OptionError(`The leader ${leader} cannot use the address of ${id}. ${text}`);
+    // Only the leader's message names the successor that it has chosen.
+    if (refusal === "transfer")
+      return Object.assign(new errors.TransferFailedError(id, failure as Failure), { message: text });
+    return new errors.MembersChangeError(refusal as Refusal, refusal === "no-voter" ? leaving : id, text);
+  }
+
+  #onRequest(field: Field, from: NodeId, term: number, request: AdmissionRequest): void {
     const { id: self, role, term: ownTerm, members } = this.#parts.core.inspection;
     // A node that is no longer a member may only ask about its own removal, which changes nothing.
-    const mayAsk = members.all.includes(from)
-      ? term === ownTerm
-      : kind === "removeVoter" && request.id === from;
+    const isMember = members.all.includes(from);
+    const mayAsk = isMember ? term === ownTerm : leavingIn(field, request) === from;
     if (this.#isStopped || role !== "leader" || !mayAsk) return;
-    const admission = this.#serve(kind, from, ownTerm, request);
+    const admission = this.#serve(field, from, ownTerm, isMember ? request : { ...request, address: "" });
     if (admission === undefined) return;
     if (from === self) this.#onAnswer(self, term, admission);
     else this.#send(from, { $case: "readResponse", value: { ticket: 0, index: 0, admission } });
   }
 
-  #serve(kind: Kind, from: NodeId, term: number, request: AdmissionRequest): AdmissionAnswer | undefined {
+  #serve(field: Field, from: NodeId, term: number, request: AdmissionRequest): AdmissionAnswer | undefined {
     const { clock, timeoutFor } = this.#parts;
     const { call, id } = request;
-    const key = JSON.stringify([kind, term, from, call, id]);
+    const key = JSON.stringify([field, term, from, call, id]);
     const served = this.#served.get(key);
     if (served === undefined && this.#served.size >= servedMax) return undefined;
     served?.cancel();
     let change = served?.change;
     try {
-      change ??= kind === "addVoter" ? new Admission(this.#parts, request) : new Removal(this.#parts);
+      change ??= this.#begin(field, request);
     } catch (error) {
       const text = errorText(error);
       return { call, membersIndex: 0, advances: 0, isMember: false, refusal: "address", text };
@@ -194,6 +244,19 @@ export class VoterCalls {
     const dropAt = clock.now() + servedTimeouts * timeoutFor(from);
     this.#served.set(key, { change, cancel: clock.wake(dropAt, () => this.#served.delete(key)) });
     return change.step(request);
+  }
+
+  #begin(field: Field, request: AdmissionRequest): Change {
+    switch (field) {
+      case "admission":
+        return new Admission(this.#parts, request);
+      case "removal":
+        return new Removal(this.#parts);
+      case "replacement":
+        return new Replacement(this.#parts, request);
+      case "transfer":
+        return new RequestedTransfer(this.#transfer, request);
+    }
   }
 
   refuseAll(error: () => Error): void {

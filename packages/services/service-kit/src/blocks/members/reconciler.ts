@@ -28,15 +28,17 @@ export function changeMembers(
   change: MemberChange,
   { addressOf = () => undefined, ...wait }: MemberChangeOptions = {},
 ): Promise<void> {
+  // A policy decides as the leader, so a later leader must not carry out its change.
+  const here: ChangeOptions = { ...wait, leaderOnly: true };
   switch (change.type) {
     case "add":
       return group.addLearner(change.node, addressOf(change.node), wait);
     case "promote":
       return group.promote(change.node, wait);
     case "remove":
-      return group.remove(change.node, wait);
+      return group.remove(change.node, here);
     case "replace":
-      return group.replace(change.leaving, change.joining, addressOf(change.joining), wait);
+      return group.replace(change.leaving, change.joining, addressOf(change.joining), here);
     case "voters": {
       const status = group.status();
       const before = [...status.voters, ...status.learners];

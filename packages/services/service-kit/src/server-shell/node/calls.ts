@@ -35,7 +35,7 @@ export const confirmLeader: Method<readonly string[], readonly number[]> = nodeC
 export function serveGroups(rpc: Rpc, groups: OpenGroups, elsewhere?: () => NodeReport["groups"]): void {
   rpc.serve(report, () => ({ ...statusOfAll(groups), ...elsewhere?.() }));
   rpc.serve(transfer, async ({ group, to }, { signal }) => {
-    await groups.get(group)?.transferLeadership(to, { signal });
+    await groups.get(group)?.transferLeadership(to, { signal, leaderOnly: true });
     return null;
   });
   rpc.serve(confirmLeader, (names, { signal }) =>

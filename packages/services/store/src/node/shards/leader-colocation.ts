@@ -98,7 +98,7 @@ function mayLead(shard: ShardReplica, log: Changeable, node: NodeId, leader: Nod
 
 async function transfer(log: Changeable, to: NodeId): Promise<void> {
   try {
-    await log.transferLeadership(to);
+    await log.transferLeadership(to, { leaderOnly: true });
   } catch {
     // The shard works with any leader. If it stays busy, a later look tries again.
   }
