@@ -152,6 +152,7 @@ export class MethodInUseError extends TransportError {
  * codes.
  * - May have happened: yes
  * - What to do: Look up the error code in `remoteCode`. A handler that threw an error may have done part of its work.
+ *   If the method is served with `reportsMayCommit`, check `mayCommit`.
  */
 export class RemoteError extends TransportError {
   readonly code = "ERR_REMOTE";
@@ -159,8 +160,11 @@ export class RemoteError extends TransportError {
   readonly method: string;
   readonly remoteCode: RemoteCode | (string & {});
   readonly remoteMessage: string;
-  constructor(from: NodeId, method: string, remoteCode: string, message: string) {
+  /** Only a method that is served with `reportsMayCommit` reports it. */
+  declare readonly mayCommit?: boolean;
+  constructor(from: NodeId, method: string, remoteCode: string, message: string, mayCommit?: boolean) {
     super(`${method} failed on "${from}": ${message} (${remoteCode})`);
+    if (mayCommit !== undefined) this.mayCommit = mayCommit;
     this.remoteMessage = message;
     this.from = from;
     this.method = method;

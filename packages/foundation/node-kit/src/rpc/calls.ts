@@ -122,6 +122,8 @@ interface Call extends Envelope {
   probeMs: number;
   /** Whether the server has said that it does not run the call, which then ends at `probeAt`. */
   isLost: boolean;
+  /** Whether the request was sent more than once. */
+  isRepeated: boolean;
   unwatch: (() => void) | undefined;
 }
 
@@ -212,6 +214,7 @@ export class Calls {
       probeAt: Number.POSITIVE_INFINITY,
       probeMs: firstProbeMs,
       isLost: false,
+      isRepeated: false,
       unwatch: undefined,
     };
     try {
@@ -238,7 +241,9 @@ export class Calls {
     const { called, resolve, reject } = call;
     if (id % sampling === 0) this.#sample(call);
     if (kind === kinds.failure) {
-      reject(new RemoteError(from, called.name, answer.code, answer.message));
+      // Another copy of the request may take effect. Even `once` forgets a call when the server restarts.
+      const mayCommit = answer.mayCommit === undefined ? undefined : answer.mayCommit || call.isRepeated;
+      reject(new RemoteError(from, called.name, answer.code, answer.message, mayCommit));
       return;
     }
     try {
@@ -354,6 +359,7 @@ export class Calls {
       if (call.deadline < Number.POSITIVE_INFINITY) call.timeoutMs = onTheWire(call.deadline - now);
       call.sending.send(this.#channel, call.to, call);
       call.retry!.sentAt = now;
+      call.isRepeated = true;
     }
     for (const call of probed) {
       if (call.isLost) {

@@ -49,6 +49,7 @@ export interface Envelope {
   readonly trace: string;
   readonly code: string;
   readonly message: string;
+  readonly mayCommit?: boolean | undefined;
   /** A message to be encoded, or the position of a received message. */
   readonly body: Outgoing | Incoming | undefined;
 }
@@ -59,8 +60,8 @@ export function envelope(
   id: number,
   rest: Partial<Envelope> = {},
 ): Envelope {
-  const { method = 0, timeoutMs = 0, trace = "", code = "", message = "", body } = rest;
-  return { kind, incarnation, id, method, timeoutMs, trace, code, message, body };
+  const { method = 0, timeoutMs = 0, trace = "", code = "", message = "", mayCommit, body } = rest;
+  return { kind, incarnation, id, method, timeoutMs, trace, code, message, mayCommit, body };
 }
 
 /** Decodes the body of a received envelope from its frame. A missing body is an empty message. Throws if the codec does. */
@@ -95,6 +96,7 @@ export const envelopeCodec: Codec<Envelope> = {
     if (envelope.trace !== "") writer.uint32(50).string(envelope.trace);
     if (envelope.code !== "") writer.uint32(58).string(envelope.code);
     if (envelope.message !== "") writer.uint32(66).string(envelope.message);
+    if (envelope.mayCommit !== undefined) writer.uint32(72).bool(envelope.mayCommit);
     if (body === undefined) return writer;
     if (body instanceof Incoming) throw new TypeError("a received envelope cannot be forwarded");
     writer.uint32(122).fork();
@@ -114,6 +116,7 @@ export const envelopeCodec: Codec<Envelope> = {
     let trace = "";
     let code = "";
     let message = "";
+    let mayCommit: boolean | undefined;
     let body: Incoming | undefined;
     while (reader.pos < end) {
       const tag = reader.uint32();
@@ -142,6 +145,9 @@ export const envelopeCodec: Codec<Envelope> = {
         case 66:
           message = reader.string();
           break;
+        case 72:
+          mayCommit = reader.bool();
+          break;
         case 122:
           {
             const size = reader.uint32();
@@ -153,6 +159,6 @@ export const envelopeCodec: Codec<Envelope> = {
           reader.skip(tag & 7);
       }
     }
-    return { kind, incarnation, id, method, timeoutMs, trace, code, message, body };
+    return { kind, incarnation, id, method, timeoutMs, trace, code, message, mayCommit, body };
   },
 };

@@ -56,4 +56,9 @@ export interface ServeOptions {
    * more than 4 KiB is not copied, so do not modify it afterwards.
    */
   readonly once?: boolean;
+  /**
+   * Passes the `mayCommit` of a handler's error on to the caller's `RemoteError`. Set it only if that describes the whole call:
+   * if a handler's second step fails with `mayCommit: false`, its first step has still taken effect. Default: false.
+   */
+  readonly reportsMayCommit?: boolean;
 }

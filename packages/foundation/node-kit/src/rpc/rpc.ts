@@ -143,7 +143,7 @@ export function createRpc(
     life: Math.floor(clock.wall()),
     incarnation,
     serve(method, handler, how) {
-      refuseUnknown("serve", how, ["once"], InvalidOptionError);
+      refuseUnknown("serve", how, ["once", "reportsMayCommit"], InvalidOptionError);
       refuseAsyncCodec(method.request);
       refuseAsyncCodec(method.response);
       return server.serve(method, handler, how);

@@ -19,6 +19,7 @@ interface Served {
   readonly method: Method<unknown, unknown>;
   readonly handler: Handler<unknown, unknown>;
   readonly once: boolean;
+  readonly reportsMayCommit: boolean;
 }
 
 /** The calls from one peer that are being served. */
@@ -117,12 +118,12 @@ export class Server {
   serve<Request, Response>(
     method: Method<Request, Response>,
     handler: Handler<Request, Response>,
-    { once = false }: ServeOptions = {},
+    { once = false, reportsMayCommit = false }: ServeOptions = {},
   ): Disposable {
     const id = methodId(method.name);
     const holder = this.#methods.get(id);
     if (holder !== undefined) throw new MethodInUseError(method.name, holder.method.name);
-    const served = { method, handler, once } as unknown as Served;
+    const served = { method, handler, once, reportsMayCommit } as unknown as Served;
     this.#methods.set(id, served);
     return {
       [Symbol.dispose]: () => {
@@ -174,7 +175,7 @@ export class Server {
       result = withoutContext(() => served.handler(message, serving));
     } catch (error) {
       serving.finish();
-      this.#failWith(from, request, error);
+      this.#failWith(from, request, served, error);
       return;
     } finally {
       this.#starting = undefined;
@@ -251,7 +252,7 @@ export class Server {
     };
     result.then(
       (response) => void (finish() && this.#respond(from, request, served, response)),
-      (error: unknown) => void (finish() && this.#failWith(from, request, error)),
+      (error: unknown) => void (finish() && this.#failWith(from, request, served, error)),
     );
   }
 
@@ -320,13 +321,14 @@ export class Server {
     if (!this.#running(from, request)?.some(isAwaited)) this.#fail(from, request, code, message);
   }
 
-  #failWith(from: NodeId, request: Envelope, error: unknown): void {
+  #failWith(from: NodeId, request: Envelope, { reportsMayCommit }: Served, error: unknown): void {
     const { code, message } = failureOf(error);
-    this.#fail(from, request, code, message);
+    const mayCommit = reportsMayCommit ? (error as { mayCommit?: unknown } | null)?.mayCommit : undefined;
+    this.#fail(from, request, code, message, typeof mayCommit === "boolean" ? mayCommit : undefined);
   }
 
-  #fail(from: NodeId, request: Envelope, code: string, message: string): void {
-    const answer = envelope(kinds.failure, request.incarnation, request.id, { code, message });
+  #fail(from: NodeId, request: Envelope, code: string, message: string, mayCommit?: boolean): void {
+    const answer = envelope(kinds.failure, request.incarnation, request.id, { code, message, mayCommit });
     this.#once.keep(from, request, answer);
     this.#send(from, request, answer);
   }

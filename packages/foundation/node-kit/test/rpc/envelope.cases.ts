@@ -15,6 +15,7 @@ const fields = fc.record({
   trace: fc.string(),
   code: fc.string(),
   message: fc.string(),
+  mayCommit: fc.constantFrom(undefined, false, true),
   body: fc.string(),
 });
 

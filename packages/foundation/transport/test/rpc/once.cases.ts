@@ -74,3 +74,26 @@ test("a repeat gets the outcome of a call whose method is no longer served", asy
   await network.calm();
   t.is(call.error.remoteCode, "ERR_DECLINED");
 });
+
+test("a handler's mayCommit reaches the caller only if the method reports it, and is true after a repeat", async (t) => {
+  async function reported(mayCommit, options, { isAsync = false, isRepeated = false } = {}) {
+    const network = new HandNetwork(0);
+    const fail = () => {
+      throw Object.assign(new Error("late"), { mayCommit });
+    };
+    createRpc(network.host("b")).serve(method, isAsync ? async () => fail() : fail, options);
+    const call = outcomeOf(createRpc(network.host("a")).call("b", method, 1, { retryMs: 10 }));
+    if (isRepeated) network.clock.pass(10);
+    await network.calm();
+    t.is(call.error.code, "ERR_REMOTE");
+    return call.error.mayCommit;
+  }
+  const reports = { reportsMayCommit: true };
+  for (const mayCommit of [false, true, undefined]) {
+    t.is(await reported(mayCommit), undefined);
+    t.is(await reported(mayCommit, reports), mayCommit);
+    t.is(await reported(mayCommit, { ...reports, once: true }, { isAsync: true }), mayCommit);
+  }
+  t.is(await reported(0, reports), undefined);
+  t.is(await reported(false, reports, { isRepeated: true }), true);
+});
