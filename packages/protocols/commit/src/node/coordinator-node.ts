@@ -169,7 +169,7 @@ export class CoordinatorNode implements Coordinator {
     });
   }
 
-  /** Resolves once `recover` of every participant has succeeded or failed for the first time. */
+  /** Resolves once `recover` of every participant that is not shared has succeeded or failed for the first time. */
   async firstAttempts(): Promise<void> {
     // The driver starts the core's first tasks at the end of this event loop turn.
     await Promise.resolve();
@@ -339,6 +339,8 @@ export class CoordinatorNode implements Coordinator {
         return void this.#commitAlone(effect);
       case "task": {
         const done = this.#tasks.run(effect.name, effect.task);
+        if (this.#participants.get(effect.name)?.shared)
+          return this.#operations.firstRecoveries.noteAttempt(effect.name, done);
         return void this.#firstAttempts?.push(done);
       }
       case "decide":

@@ -35,7 +35,8 @@ export type CoordinatorHandle = Coordinator & Closable;
 
 /**
  * Starts this host's coordinator with the decisions on its disk. Resolves once the participants have recovered their prepared
- * transactions. A participant that cannot be reached is recovered later.
+ * transactions. A participant that cannot be reached is recovered later. It does not wait for shared participants: their
+ * first operations wait instead.
  *
  * Throws `OptionError`, `ChannelInUseError` if this host already has a coordinator, and disk errors.
  */

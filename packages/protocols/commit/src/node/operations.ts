@@ -18,6 +18,7 @@ import {
   type WaitsRequest,
 } from "../participants/waits.ts";
 import { Admission } from "./admission.ts";
+import { FirstRecoveries } from "./first-recoveries.ts";
 import { Namesakes } from "./namesakes.ts";
 import { RemoteWork, type RemoteWorkParts, type Request, type Response } from "./remote-work.ts";
 import { subordinateName } from "./subordinate.ts";
@@ -61,6 +62,7 @@ export class Operations implements Disposable {
   readonly #remote: RemoteWork;
   readonly #namesakes: Namesakes;
   readonly admission: Admission;
+  readonly firstRecoveries: FirstRecoveries;
   /** The participants of other nodes that report waits, by `siteKey`. */
   readonly #reporters: Set<string> = new Set();
   #stopped = false;
@@ -68,8 +70,9 @@ export class Operations implements Disposable {
   constructor(parts: OperationsParts) {
     this.#parts = parts;
     this.admission = new Admission(parts.host.clock, parts.participants.values());
+    this.firstRecoveries = new FirstRecoveries(parts.host, parts.participants.values());
     this.#rpc = createRpc(parts.host, { channel: "commit:work" });
-    this.#remote = new RemoteWork(parts, this.#rpc, (request) => this.#serve(request));
+    this.#remote = new RemoteWork(parts, this.#rpc, this.firstRecoveries, (request) => this.#serve(request));
     this.#namesakes = new Namesakes(parts.host, parts.participants);
     this.#rpc.serve(waitsMethod, (request) => this.#reportWaits(request));
     this.#rpc.serve(validateMethod, (request) => this.#validate(request), { once: true });
@@ -89,6 +92,10 @@ export class Operations implements Disposable {
     const { host, core, incarnation } = this.#parts;
     this.#namesakes.check(target);
     const site = this.siteOf(target);
+    if (site.node === host.id && this.firstRecoveries.isPending(site.name))
+      return this.firstRecoveries.hold(site.name, deadline, () =>
+        this.perform(id, target, operation, deadline, superiorSpans),
+      );
     // This may throw. After `enlist`, the next operation would wait for one that is never sent.
     const plain = site.node === host.id ? operation : withPlainValue(site.name, operation);
     const leaseMs = deadline - host.clock.now();
@@ -275,6 +282,7 @@ export class Operations implements Disposable {
   /** Rejects all further operations. */
   close(): void {
     this.#stopped = true;
+    this.firstRecoveries.stop();
     this.#remote.stop();
   }
 

@@ -8,6 +8,7 @@ import { type Site, siteKey, type TransactionId } from "../core/transaction-id.t
 import { keyOf } from "../core/two-phase/branches.ts";
 import type { Branch } from "../core/two-phase/open-transaction.ts";
 import { EndedError, UnavailableError } from "../errors.ts";
+import type { FirstRecoveries } from "./first-recoveries.ts";
 
 /** One operation of a transaction for a participant on another node. Field names are part of the wire format. */
 export interface Request {
@@ -69,6 +70,7 @@ export interface RemoteWorkParts {
 export class RemoteWork {
   readonly #parts: RemoteWorkParts;
   readonly #rpc: Rpc;
+  readonly #firstRecoveries: FirstRecoveries;
   readonly #work: (request: Request) => Promise<Response>;
   readonly #known: Map<NodeId, Pick<Response, "life" | "endings">> = new Map();
   /** The latest call for each participant of each transaction. */
@@ -77,9 +79,15 @@ export class RemoteWork {
   readonly #early: Map<string, () => void> = new Map();
 
   /** `work` must start the operation before it returns. */
-  constructor(parts: RemoteWorkParts, rpc: Rpc, work: (request: Request) => Promise<Response>) {
+  constructor(
+    parts: RemoteWorkParts,
+    rpc: Rpc,
+    firstRecoveries: FirstRecoveries,
+    work: (request: Request) => Promise<Response>,
+  ) {
     this.#parts = parts;
     this.#rpc = rpc;
+    this.#firstRecoveries = firstRecoveries;
     this.#work = work;
     rpc.serve(workMethod, (request) => this.#serve(request), { once: true });
   }
@@ -125,13 +133,19 @@ export class RemoteWork {
       throw new OptionError(
         "The request is not an operation of a transaction. Check that all nodes run compatible versions.",
       );
+    const deadline = host.clock.now() + leaseMs;
+    if (this.#firstRecoveries.isPending(participant))
+      return this.#firstRecoveries.hold(participant, deadline, async () => {
+        const leftMs = deadline - host.clock.now();
+        if (leftMs <= 0) throw new EndedError(transaction, participant);
+        return this.#serve({ ...request, leaseMs: leftMs });
+      });
     const mayBeLate =
       !core.participants.isWorking(participant, transaction) &&
       core.participants.mayHaveForgotten(transaction, endings);
     if (life !== incarnation || mayBeLate)
       return { life: incarnation, endings: core.participants.endings, isFenced: true };
     const turn = (one: number): string => `${keyOf(participant, transaction)}/${one}`;
-    const deadline = host.clock.now() + leaseMs;
     if (core.participants.isEarly(participant, transaction, number)) {
       const isNext = new Promise<void>((resolve) => this.#early.set(turn(number), resolve));
       const ended = (): Error => new EndedError(transaction, participant);

@@ -136,7 +136,12 @@ test("a late copy of an operation does not run once its outcome is discarded, bu
   const core = node("b");
   const handlers = [];
   const parts = { host: { clock: { now: () => 0 } }, core, incarnation: 1 };
-  new RemoteWork(parts, { serve: (_, handler) => handlers.push(handler) }, async () => ({ life: 1 }));
+  new RemoteWork(
+    parts,
+    { serve: (_, handler) => handlers.push(handler) },
+    { isPending: () => false },
+    async () => ({ life: 1 }),
+  );
   const idOf = (startedAt) => transactionId({ node: "a", log: "log", startedAt, serial: 1 });
   const send = (startedAt, endings) =>
     handlers[0]({
@@ -155,3 +160,50 @@ test("a late copy of an operation does not run once its outcome is discarded, bu
   t.deepEqual(await send(9, 5), { life: 1 }, "the coordinator still works, and has sent it again");
   t.deepEqual(await send(15, 0), { life: 1 }, "a later transaction needs no further round trip");
 });
+
+/** The shared participant of n2 recovers when the test says. */
+async function withSlowRecovery() {
+  const [recovery, performed] = [Promise.withResolvers(), []];
+  const world = new World({
+    seed: 1,
+    nodes: 2,
+    async start(host) {
+      const store = keyValues({ name: "carts" });
+      const [perform, recover] = [store.perform.bind(store), store.recover.bind(store)];
+      store.shared = true;
+      store.recover = (...given) => recovery.promise.then(() => recover(...given));
+      store.perform = (id, operation) => performed.push(operation.value) && perform(id, operation);
+      return createCoordinator(host, { participants: host.id === "n2" ? [store] : [] });
+    },
+  });
+  await world.runFor(100);
+  const begin = (on, options) => {
+    const call = {};
+    const work = (tx) => void [1, 2, 3].map((value) => tx.on(remote).put("ada", value));
+    world.on(on, (node) => node.transaction(work, options).then((outcome) => Object.assign(call, outcome)));
+    return call;
+  };
+  return { world, recovery, performed, begin };
+}
+
+for (const [kind, on] of Object.entries({ local: "n2", remote: "n1" })) {
+  test(`a node starts before its shared participant has recovered, and ${kind} operations wait in order`, async (t) => {
+    const { world, recovery, performed, begin } = await withSlowRecovery();
+    t.truthy(world.node("n2"));
+    const [late, call] = [begin(on, { timeoutMs: 500 }), begin(on)];
+    await world.runFor(2_000);
+    t.deepEqual([late.status, call.status, performed], ["aborted", undefined, []]);
+    world.on("n2", () => recovery.resolve());
+    await world.runFor(2_000);
+    t.deepEqual([call.status, performed], ["committed", [1, 2, 3]]);
+  });
+
+  test(`${kind} operations stop waiting if the first recovery of a shared participant fails`, async (t) => {
+    const { world, recovery, performed, begin } = await withSlowRecovery();
+    const call = begin(on);
+    await world.runFor(500);
+    world.on("n2", () => recovery.reject(new Error("down")));
+    await world.runFor(500);
+    t.deepEqual([call.status, call.reason, performed], ["aborted", "refused", []]);
+  });
+}

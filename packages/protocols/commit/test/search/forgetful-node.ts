@@ -133,7 +133,12 @@ export class ForgetfulNode extends CommitNode {
     const request = { transaction: this.transaction, participant: "store", leaseMs, life: 1, number: 1 };
     const parts = { host: { clock: { now: () => this.now } }, core: this.core, incarnation: this.starts };
     const handlers = [];
-    new RemoteWork(parts, { serve: (_, handler) => handlers.push(handler) }, async () => this.work());
+    new RemoteWork(
+      parts,
+      { serve: (_, handler) => handlers.push(handler) },
+      { isPending: () => false },
+      async () => this.work(),
+    );
     handlers[0](request);
   }
 
