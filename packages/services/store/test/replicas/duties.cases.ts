@@ -42,6 +42,8 @@ class Members {
       (name, act) =>
       async (...given) => {
         this.#demand(this.leader === id && !this.#changing.has(id), `${id} may not ${name} now`);
+        const mayBeForwarded = ["remove", "replace", "transfer"].includes(name) && !given.at(-1).leaderOnly;
+        this.#demand(!mayBeForwarded, `a later leader could get the ${name} of ${id}`);
         this.#changing.add(id);
         const fails = this.fails();
         if (!fails) act(...given);
