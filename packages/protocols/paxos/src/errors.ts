@@ -36,7 +36,7 @@ export class TimeoutError extends errors.TimeoutError {
 }
 
 /**
- * This member could not confirm that its state is as recent as `maxStalenessMs` requires.
+ * This member could not confirm that its state is as recent as `maxStalenessMs` requires, or it has not joined the group.
  * - May have happened: no
  * - What to do: Retry, raise `maxStalenessMs`, or read from the member named in `leader`.
  */

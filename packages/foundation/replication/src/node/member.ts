@@ -93,6 +93,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   #elections = 0;
   #lastMembers = "";
   #hasReportedLeading = false;
+  #allowsEmptyReads: boolean;
   /** The core of a member that has failed or is closed keeps its last role. */
   #end: "failed" | "closed" | undefined;
 
@@ -123,6 +124,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     this.#protocol = protocol;
     this.#group = group;
     this.#calls = new CallOptions(checksCallOptions, errors);
+    this.#allowsEmptyReads = shared?.isOfCluster === true;
     this.#timeoutMs = limits.timeoutMs;
     this.#registration = entered.registration;
     this.#keepsRecord = options.needsAllFounders !== false;
@@ -281,8 +283,30 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   read(query?: Query, options?: ReadOptions): Promise<Answer> {
     const call = (): Promise<Answer> => this.#log.read(query as Query, this.#calls.checked("read", options));
     // A stale read answers at once, so it is no sign of readiness.
-    if (options?.consistency === "stale") return rejecting(call).catch(this.#explain);
-    return this.#answer(call, options);
+    if (options?.consistency !== "stale") return this.#answer(call, options);
+    return rejecting(() => {
+      // A read with a bound waits for a leader instead.
+      if (!Number.isFinite(options.maxStalenessMs)) this.#demandMembership();
+      return call();
+    }).catch(this.#explain);
+  }
+
+  /** A node that has never been a member has only the initial state, which looks like a group without data. */
+  #demandMembership(): void {
+    const { id, leader, log, members } = this.#core.inspection;
+    if (this.#allowsEmptyReads || log.lastIndex > 0 || members.all.includes(id)) return;
+    this.#log.demandOpen();
+    const error = new this.#protocol.errors.StaleError(Number.POSITIVE_INFINITY, 0, leader);
+    error.message = `${id} has no state of group "${this.#group}", because it has not joined it. Read on a member, or call addVoter("${id}") there.`;
+    throw error;
+  }
+
+  /**
+   * Lets stale reads answer from the initial state. Services read their state while they start, before the node has joined.
+   * @internal
+   */
+  allowEmptyReads(): void {
+    this.#allowsEmptyReads = true;
   }
 
   barrier(wait?: Wait): Promise<void> {

@@ -138,3 +138,10 @@ test("a node with empty voters looks for the prepared branches of the log's vote
   await world.runFor(10_000);
   t.deepEqual(owners, ["n1", "n2", "n3"]);
 });
+
+test("a replicated store recovers on a node that has not joined its group yet", async (t) => {
+  const start = (host) => openReplicatedKeyValues(host, { name: "shared", log: createRaft, voters: [] });
+  const world = new World({ seed: 1, nodes: 1, start });
+  await world.runFor(100);
+  t.deepEqual(await world.call("n1", (store) => store.recover()), []);
+});

@@ -57,7 +57,12 @@ export async function openGroup<Command, Result, Query, Answer>(
 ): Promise<OpenedGroup<Command, Result, Query, Answer>> {
   // Not every log has this option.
   const founding = !needsAllFounders && { needsAllFounders };
-  if (votes) return openFollowed(host, openLog, { ...options, ...founding }, clientRequests);
+  if (votes) {
+    const opened = await openFollowed(host, openLog, { ...options, ...founding }, clientRequests);
+    // The watches and health checks of a service begin before its node has joined.
+    (opened.log as { allowEmptyReads?(): void }).allowEmptyReads?.();
+    return opened;
+  }
   const { group, voters: members, stateMachine, timeoutMs = 10_000 } = options;
   if (stateMachine.isOnDisk)
     throw new OptionError(

@@ -113,3 +113,10 @@ test("a node that gets a shard on disk has no state of its own to save [slow]", 
   await world.runFor(5_000);
   t.notRegex(world.warnings.map(({ text }) => text).join(), /saved its own state/);
 });
+
+test("a store answers stale reads before its node has joined", async (t) => {
+  const start = (host) => createStore(host, { log: calmRaft, voters: [] });
+  const world = new World({ seed: 1, nodes: 1, start });
+  await world.runFor(100);
+  t.is(await world.call("n1", (store) => store.get("a", { consistency: "stale" })), null);
+});

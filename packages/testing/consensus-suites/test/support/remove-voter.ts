@@ -1,3 +1,5 @@
+import { World } from "@coterie/simulation";
+import { stateMachine as machine } from "@coterie/state-machine";
 import test from "ava";
 import { founded, slowSnapshots } from "./add-voter.ts";
 
@@ -239,5 +241,26 @@ export function testRemoveVoter(name, create) {
       (member) => member.changeMembers({ voters: ["n1", "n2"] }),
     ])
       t.like(await g.run("n2", call), { name: "NotLeaderError", leader: "n1" });
+  });
+
+  test.serial(`${name}: a stale read fails only on a node that has never been a member`, async (t) => {
+    const g = await withSpare();
+    const read = (on, options) =>
+      g.run(on, (member) => member.read(null, { consistency: "stale", ...options }));
+    for (const options of [{}, { maxStalenessMs: Infinity }])
+      t.like(await read("n4", options), { name: "StaleError", mayCommit: false });
+    t.is(await g.add("n2", "n4"), "done");
+    t.is(await read("n4"), "done");
+    t.is(await g.run("n1", (member) => member.removeVoter("n4")), "done");
+    await g.world.runFor(2_000);
+    t.is(await read("n4"), "done");
+  });
+
+  test.serial(`${name}: a founder answers stale reads before its group has begun`, async (t) => {
+    const stateMachine = () => machine({ initial: { count: 7 }, apply() {}, query: ({ count }) => count });
+    const start = (host) => create(host, { group: "g", voters: ["n1", "n2"], stateMachine: stateMachine() });
+    const world = new World({ seed: 1, nodes: 1, start });
+    await world.runFor(1_000);
+    t.is(await world.call("n1", (member) => member.read(null, { consistency: "stale" })), 7);
   });
 }

@@ -128,10 +128,13 @@ export class ReplicatedStore implements ReplicatedKeyValues {
 
   /** Returns transactions that were prepared a long time ago, because their node may have failed. */
   async recover(): Promise<readonly PreparedTransaction[]> {
-    const promised = (await this.#log.read(
-      { op: "promised" },
-      { consistency: "stale" },
-    )) as readonly PreparedEntry[];
+    const promised = (await this.#log
+      .read({ op: "promised" }, { consistency: "stale" })
+      .catch((error: unknown) => {
+        // This node has not joined the group yet. A later call finds the transactions.
+        if ((error as Error | undefined)?.name === "StaleError") return [];
+        throw error;
+      })) as readonly PreparedEntry[];
     const now = this.#host.clock.now();
     this.#firstSeen = new Map(promised.map(({ transaction: id }) => [id, this.#firstSeen.get(id) ?? now]));
     return promised.filter(
