@@ -315,7 +315,7 @@ export interface ReplicatedMapOptions<Value> {
   readonly messageBytesMax?: number;
   /** Maximum number of writes to spread as rumors at once. Default: 1,024. */
   readonly rumorsMax?: number;
-  /** Size of each journal segment file. Default: 4 MiB. */
+  /** Maximum size of a journal segment file. Default: 4 MiB. */
   readonly journalSegmentBytes?: number;
 }
 
