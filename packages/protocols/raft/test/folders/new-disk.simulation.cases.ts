@@ -131,7 +131,9 @@ for (const id of ["n1", "n3"])
     await restartEmpty(group, id, 0);
     await world.until(() => group.status(id)?.leader === "n2", 5_000);
     const member = world.node(id)!;
-    await group.ask(member.read("k", { consistency: "stale" }));
+    // n3 starts without `voters`, so nothing tells it that it was a member.
+    const answer = await group.ask(member.read("k", { consistency: "stale" }).catch(({ name }) => name));
+    t.is(answer, id === "n3" ? "StaleError" : null);
     t.is(member.status().commitIndex, 0);
     await group.ask(member.barrier());
     t.is(member.status().lostDiskSeenBy, undefined);
