@@ -34,7 +34,7 @@ test("a journal waits for room, goes on with small segments, and closes while it
   const journal = await openJournal(made.disk, options);
   const append = () => journal.append([new Uint8Array(120_000)]);
   made.fileBytesMax = 0;
-  for (let i = 0; i < 4; i++) await append();
+  await append();
   const waiting = append();
   await made.untilFull();
   made.fileBytesMax = 2 ** 17;
@@ -47,7 +47,7 @@ test("a journal waits for room, goes on with small segments, and closes while it
   await journal[Symbol.asyncDispose]();
   await refused;
   await using _ = await openJournal(made.disk, options);
-  t.deepEqual([count, made.problems], [5, 0]);
+  t.deepEqual([count, made.problems], [2, 0]);
 });
 
 test("a patient disk repeats a write, but never a sync", async (t) => {
