@@ -39,7 +39,8 @@ export class ReplicaMoves {
    */
   async step(shard: LedShard, signal: AbortSignal): Promise<void> {
     const { log, planned } = shard;
-    const wait = { timeoutMs: changeMs, signal };
+    // The next leader may know a newer plan.
+    const wait = { timeoutMs: changeMs, signal, leaderOnly: true };
     const staying = log.status().voters.filter((id) => planned.includes(id));
     if (!planned.includes(this.#parts.id) && staying.length > 0) {
       const successor = await this.#successor(shard, staying);
