@@ -108,6 +108,10 @@ function judgeCosts({ use, changes, processes, running, idle }: Ended, calls: Ca
   if (copies > 4 * groups) return `The follower has fetched ${copies} copies of ${groups} groups.`;
   // Each pair of hosts exchanges heartbeats every 100 ms, however many groups they have.
   const sent = growthOf(running, "sent", idle);
-  const sentMax = 2 * running.length * (running.length - 1) * ((idle.untilMs - idle.fromMs) / 100);
+  const idleMs = idle.untilMs - idle.fromMs;
+  // A host cannot know that a stopped peer will stay away. Its register asks each, with pauses that double up to a minute.
+  const stopped = new Set(processes.map(({ id }) => id)).size - running.length;
+  const questions = running.length * stopped * (2 + idleMs / 60_000);
+  const sentMax = 2 * running.length * (running.length - 1) * (idleMs / 100) + questions;
   return sent > sentMax ? `Idle hosts have sent ${sent} messages, and ${sentMax} would do.` : undefined;
 }
