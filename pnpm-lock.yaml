@@ -2136,9 +2136,6 @@ importers:
       aws4fetch:
         specifier: 'catalog:'
         version: 1.0.20
-      ws:
-        specifier: 'catalog:'
-        version: 8.23.4
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*
@@ -2164,6 +2161,9 @@ importers:
       pino:
         specifier: 'catalog:'
         version: 10.4.0
+      ws:
+        specifier: 'catalog:'
+        version: 8.23.4
 
   packages/services/console:
     dependencies:
@@ -2512,13 +2512,28 @@ importers:
       '@coterie/transport':
         specifier: workspace:*
         version: link:../../foundation/transport
+      ws:
+        specifier: 'catalog:'
+        version: 8.23.4
     devDependencies:
+      '@coterie/raft':
+        specifier: workspace:^
+        version: link:../../protocols/raft
+      '@coterie/simulation':
+        specifier: workspace:^
+        version: link:../../testing/simulation
       '@coterie/test-support':
         specifier: workspace:*
         version: link:../../../tools/test-support
       '@opentelemetry/api':
         specifier: 'catalog:'
         version: 1.10.0
+      '@types/ws':
+        specifier: 'catalog:'
+        version: 8.18.2
+      zod:
+        specifier: 'catalog:'
+        version: 4.7.4
 
   packages/services/store:
     dependencies:

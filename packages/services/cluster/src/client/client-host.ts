@@ -1,19 +1,15 @@
-import { scheduler } from "node:timers/promises";
 import {
   fieldsOfError,
   type Host,
   type Logger,
   MetricsRegistry,
   openLog,
-  seededRandom,
-  systemClock,
   withoutContext,
 } from "@coterie/node-kit";
 import { emitWarning } from "@coterie/options";
-import type { Clock } from "@coterie/ports";
-import { Link, type LinkOptions } from "@coterie/service-kit/internal/remote";
+import type { Link } from "@coterie/service-kit/internal/remote";
+import { systemLink } from "@coterie/service-kit/internal/sockets";
 import { ClusterOptionError } from "../errors.ts";
-import { isFakeTimer } from "../fake-timers.ts";
 import type { LocalNode } from "./node-view.ts";
 
 const urlAdvice =
@@ -27,42 +23,11 @@ export function onlyOnNodes(what: string, local: LocalNode | undefined): Error {
   );
 }
 
+/** A client reports a timeout with the code that its node would use. */
+export const createLink: typeof systemLink = (dial, options) =>
+  systemLink(dial, { timeoutCode: "RAFT_TIMEOUT", ...options });
+
 export const warn = (text: string): void => withoutContext(() => emitWarning(text));
-
-/** Calls leave at the end of their turn. That must also come while a test runner has replaced the timers. */
-function clientClock(): Clock {
-  const clock = systemClock({ keepAlive: false });
-  return {
-    ...clock,
-    wake(at, fn) {
-      if (!isFakeTimer(globalThis.setImmediate) || at > clock.now()) return clock.wake(at, fn);
-      let isCancelled = false;
-      // Test runners do not replace this function.
-      void withoutContext(() => scheduler.yield().then(() => isCancelled || fn()));
-      return () => {
-        isCancelled = true;
-      };
-    },
-  };
-}
-
-/** A link on this machine's clock. No timer and no socket keeps the process running, unless the link has work. */
-export function createLink(
-  dial: LinkOptions["dial"],
-  options: Pick<LinkOptions, "name" | "isLocal" | "token" | "addresses" | "warn"> = {},
-): Link {
-  const timer = withoutContext(() => setInterval(() => {}, 2 ** 30).unref());
-  const link = new Link({
-    clock: clientClock(),
-    random: seededRandom(crypto.randomUUID()),
-    dial,
-    timeoutCode: "RAFT_TIMEOUT",
-    ...options,
-    keepAlive: (isNeeded) => void (isNeeded ? timer.ref() : timer.unref()),
-  });
-  link.stopped.addEventListener("abort", () => clearInterval(timer));
-  return link;
-}
 
 /** The host of a client's services. It has no disk and no transport, and fails when the link stops by itself. */
 export function clientHost(link: Link, local?: LocalNode, logger?: Logger): Host {

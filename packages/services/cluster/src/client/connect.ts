@@ -3,6 +3,7 @@ import { type Middleware, useMiddleware } from "@coterie/node-kit/internal";
 import { plainValue, splitList } from "@coterie/options";
 import type { Wait } from "@coterie/ports";
 import type { Link } from "@coterie/service-kit/internal/remote";
+import { gatewayUrl, webSocketDialer } from "@coterie/service-kit/internal/sockets";
 import { ClusterOptionError } from "../errors.ts";
 import { defaultWaitMs } from "../handle.ts";
 import type { ServicesOptions } from "../services/options.ts";
@@ -11,7 +12,6 @@ import { tokenSourceOf } from "../tokens/token-source.ts";
 import { clientHost, createLink, warn } from "./client-host.ts";
 import { ClusterClient } from "./cluster-client.ts";
 import { type LocalNode, NodeView } from "./node-view.ts";
-import { webSocketDialer } from "./web-socket.ts";
 
 /** How long a client tries to connect before it says so. */
 const quietMs = 5_000;
@@ -44,15 +44,8 @@ export interface ClientOptions {
 export function urlsOf({ url = process.env.COTERIE_URL ?? "" }: ClientOptions): readonly URL[] {
   const texts: readonly unknown[] = typeof url === "string" ? splitList(plainValue(url)) : [url].flat();
   return texts.map((text) => {
-    const parsed = URL.parse(String(text).replace(/^(?=[^/@]+:\d+$)/, "http://"));
-    if (
-      parsed &&
-      /^(http|ws)s?:$/.test(parsed.protocol) &&
-      !parsed.username &&
-      !parsed.password &&
-      !parsed.hash
-    )
-      return parsed;
+    const parsed = gatewayUrl(String(text));
+    if (parsed) return parsed;
     const shown = JSON.stringify(String(text).replace(/[^/]*@/, ""));
     const advice = String(text).includes("@") ? " Put a token into token (COTERIE_TOKEN)." : "";
     throw new ClusterOptionError(

@@ -1,14 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
-import {
-  BusyError,
-  type Deadline,
-  errorText,
-  StoppedError,
-  sleep,
-  TimeoutError,
-  within,
-} from "@coterie/node-kit";
+import { BusyError, type Deadline, StoppedError, sleep, TimeoutError, within } from "@coterie/node-kit";
 import type { Cancel, Wait } from "@coterie/ports";
 import {
   type Access,
@@ -19,15 +11,9 @@ import {
   type Methods,
   oneOf,
 } from "@coterie/service-kit/internal/gateway";
-import {
-  AccessDeniedError,
-  type Carrier,
-  drainMs,
-  frameBytesMax,
-} from "@coterie/service-kit/internal/remote";
+import { type Carrier, drainMs } from "@coterie/service-kit/internal/remote";
+import { acceptWebSocket, isConnectRequest } from "@coterie/service-kit/internal/sockets";
 import { diskRoomOf } from "@coterie/storage";
-import type { WebSocketServer } from "ws";
-import { isConnectRequest, subprotocol, webSocketCarrier } from "../client/web-socket.ts";
 import type { ClusterHandle } from "../cluster.ts";
 import { requestMemoryBytes } from "../heap.ts";
 import type { HttpApi } from "../http/api.ts";
@@ -98,7 +84,6 @@ export class NodeGateway implements Disposable {
   /** The connections that may find another node. */
   readonly #remote: Set<Carrier> = new Set();
   readonly #origins: WeakMap<Carrier, Pick<ClientView, "address" | "connectedAt">> = new WeakMap();
-  #sockets: Promise<WebSocketServer> | undefined;
   #http: Promise<HttpApi> | undefined;
   /** What the last check has found, if the node cannot serve its clients. */
   #finding: Error | undefined;
@@ -205,13 +190,9 @@ export class NodeGateway implements Disposable {
   /** Takes over the socket if the request is a client's. */
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): boolean {
     if (!isConnectRequest(request)) return false;
-    // Node has removed its own listener, so a reset by the client would end the process.
-    socket.on("error", () => {});
-    this.#accept(request, socket, head).catch((error: unknown) => {
-      const status = error instanceof AccessDeniedError ? "401 Unauthorized" : "503 Service Unavailable";
-      const reason = errorText(error).replaceAll(/[^ -~]/g, " ");
-      const headers = `Coterie-Error: ${reason}\r\nConnection: close\r\nContent-Length: 0`;
-      socket.end(`HTTP/1.1 ${status}\r\n${headers}\r\n\r\n`, () => socket.destroy());
+    acceptWebSocket(request, socket, head, async () => {
+      const access = await this.admit(hashIfAny(tokenOf(request)));
+      return (carrier) => this.acceptRemote(carrier, access, request.socket.remoteAddress ?? "");
     });
     return true;
   }
@@ -242,28 +223,6 @@ export class NodeGateway implements Disposable {
     return () => {
       if (this.#remote.delete(carrier)) endUse?.();
     };
-  }
-
-  async #accept(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
-    const access = await this.admit(hashIfAny(tokenOf(request)));
-    this.#sockets ??= import("ws").then(({ WebSocketServer }) => {
-      const options = { noServer: true, clientTracking: false, perMessageDeflate: false };
-      return new WebSocketServer({
-        ...options,
-        maxPayload: frameBytesMax,
-        handleProtocols: () => subprotocol,
-      });
-    });
-    (await this.#sockets).handleUpgrade(request, socket, head, (opened) => {
-      opened.once(
-        "close",
-        this.acceptRemote(
-          webSocketCarrier(opened, () => socket),
-          access,
-          request.socket.remoteAddress ?? "",
-        ),
-      );
-    });
   }
 
   /** After a start, reading the data may take minutes. A load balancer without probes sends clients here all the same. */

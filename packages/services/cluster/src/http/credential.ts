@@ -2,6 +2,7 @@ import type { IncomingMessage } from "node:http";
 import { hasFixedHost, isFromPage, isLocalRequest } from "@coterie/node-kit/web-server";
 import { fromLoopbackPort } from "@coterie/service-kit/internal/node";
 import { AccessDeniedError } from "@coterie/service-kit/internal/remote";
+import { bearerTokenOf } from "@coterie/service-kit/internal/sockets";
 import { hashOf } from "../tokens/tokens.ts";
 
 export const hashIfAny = (token: string | undefined): string | undefined =>
@@ -9,12 +10,8 @@ export const hashIfAny = (token: string | undefined): string | undefined =>
 
 /** A request's token; undefined for a local program that has sent none to `serve` on loopback. Throws `AccessDeniedError`. */
 export function tokenOf(request: IncomingMessage): string | undefined {
-  const { authorization } = request.headers;
-  if (authorization !== undefined) {
-    const token = /^Bearer +([!-~]+)$/i.exec(authorization)?.[1];
-    if (token === undefined) throw new AccessDeniedError("Send the token as Authorization: Bearer TOKEN.");
-    return token;
-  }
+  const token = bearerTokenOf(request);
+  if (token !== undefined) return token;
   if (fromLoopbackPort in request && isLocalRequest(request) && hasFixedHost(request) && !isFromPage(request))
     return undefined;
   throw new AccessDeniedError(

@@ -1,8 +1,8 @@
 // The real timers, whatever fakes a test runner has installed.
 import * as timers from "node:timers";
 import { runInThisContext } from "node:vm";
+import { isFakeTimer } from "@coterie/service-kit/internal/sockets";
 import { ClusterOptionError } from "../errors.ts";
-import { isFakeTimer } from "../fake-timers.ts";
 
 /** Jest runs each test file with its own global object and its own copy of `process`. */
 const outer = runInThisContext("globalThis") as typeof globalThis;

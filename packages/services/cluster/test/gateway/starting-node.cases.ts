@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
+import { webSocketDialer } from "@coterie/service-kit/internal/sockets";
 import test from "ava";
-import { webSocketDialer } from "../../src/client/web-socket.ts";
 import { openCluster } from "../../src/index.ts";
 
 test.serial("a node takes no clients until it has caught up once", async (t) => {

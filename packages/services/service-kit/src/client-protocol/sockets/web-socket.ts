@@ -3,8 +3,9 @@ import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { Patience } from "@coterie/node-kit";
 import { emitWarning } from "@coterie/options";
-import { AccessDeniedError, type Carrier } from "@coterie/service-kit/internal/remote";
 import type { WebSocket } from "ws";
+import type { Carrier } from "../carrier.ts";
+import { AccessDeniedError } from "../errors.ts";
 import { sharedLookup } from "./name-lookup.ts";
 
 /** The path of a gateway's WebSocket below its URL, and the name of its subprotocol. */
@@ -13,6 +14,14 @@ export const subprotocol = "coterie.v1";
 
 export const isConnectRequest = ({ url }: { readonly url?: string | undefined }): boolean =>
   url?.split("?")[0]?.endsWith(connectPath) === true;
+
+/** Undefined unless the text is a gateway's address. It must not contain a token, because messages show it. */
+export function gatewayUrl(text: string): URL | undefined {
+  const url = URL.parse(text.replace(/^(?=[^/@]+:\d+$)/, "http://"));
+  return url && /^(http|ws)s?:$/.test(url.protocol) && !url.username && !url.password && !url.hash
+    ? url
+    : undefined;
+}
 
 /** How long a closing handshake may take. */
 const closeMs = 2_000;
