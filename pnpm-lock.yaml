@@ -358,6 +358,46 @@ importers:
         specifier: 'catalog:'
         version: 1.66.1
 
+  apps/billing:
+    dependencies:
+      '@coterie/commit':
+        specifier: workspace:^
+        version: link:../../packages/protocols/commit
+      '@coterie/crdt':
+        specifier: workspace:^
+        version: link:../../packages/protocols/crdt
+      '@coterie/crdt-sync':
+        specifier: workspace:^
+        version: link:../../packages/documents/crdt-sync
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../packages/foundation/host
+      '@coterie/raft':
+        specifier: workspace:^
+        version: link:../../packages/protocols/raft
+      '@coterie/service-kit':
+        specifier: workspace:^
+        version: link:../../packages/services/service-kit
+      '@coterie/stack':
+        specifier: workspace:^
+        version: link:../../packages/protocols/stack
+      '@coterie/state-machine':
+        specifier: workspace:^
+        version: link:../../packages/foundation/state-machine
+      '@coterie/transport':
+        specifier: workspace:^
+        version: link:../../packages/foundation/transport
+      zod:
+        specifier: 'catalog:'
+        version: 4.7.4
+    devDependencies:
+      '@coterie/simulation':
+        specifier: workspace:^
+        version: link:../../packages/testing/simulation
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../tools/test-support
+
   apps/cluster:
     dependencies:
       '@bufbuild/protobuf':

@@ -84,7 +84,7 @@ const contents: readonly Item[] = [
       "Demos",
       "apps",
       "apps/playground",
-      within("@apps", "cluster examples shop notes editor auction dynamo"),
+      within("@apps", "cluster examples shop notes editor auction dynamo billing"),
     ),
   ),
   group(
