@@ -2581,7 +2581,7 @@ importers:
         specifier: workspace:^
         version: link:../../protocols/hashing
       '@coterie/log-engine':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/log-engine
       '@coterie/node-kit':
         specifier: workspace:^

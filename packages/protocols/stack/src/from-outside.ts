@@ -4,7 +4,7 @@ import type { Method, Rpc } from "@coterie/node-kit/rpc";
 import type { NodeId, Wait } from "@coterie/ports";
 import { MembershipError } from "./errors.ts";
 import { methodsOf } from "./methods.ts";
-import type { StackStatus } from "./status/status.ts";
+import type { StackStatus } from "./status/records.ts";
 
 export interface RemoveOptions extends Wait {
   /** The `name` of the stack. */

@@ -10,4 +10,4 @@ export type { ShardsOptions } from "./shards/options.ts";
 export type { Shards } from "./shards/shard-set.ts";
 export { createStack, type Stack } from "./stack.ts";
 export { formatStatus } from "./status/format.ts";
-export type { GroupStatus, MemberStatus, StackStatus } from "./status/status.ts";
+export type { GroupStatus, MemberStatus, StackStatus } from "./status/records.ts";

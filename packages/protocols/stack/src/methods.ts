@@ -3,7 +3,7 @@ import type { Method } from "@coterie/node-kit/rpc";
 import { jsonCodec } from "@coterie/node-kit/wire";
 import type { Facts, Proposal, Standing } from "./groups/records.ts";
 import type { Copy } from "./roster/copy.ts";
-import type { GroupReport, StackStatus } from "./status/status.ts";
+import type { GroupReport, StackStatus } from "./status/records.ts";
 
 /** What a folder knows of the groups that have begun. */
 export interface Begun extends Pick<Facts, "founders" | "drops" | "chosen"> {

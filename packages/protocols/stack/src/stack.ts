@@ -14,7 +14,8 @@ import { checkOptions, type StackOptions } from "./options.ts";
 import { type OpeningPart, Parts } from "./parts.ts";
 import type { Pieces } from "./pieces.ts";
 import { type Roster, StoredRoster } from "./roster/roster.ts";
-import { ownReports, type StackStatus, statusOf } from "./status/status.ts";
+import type { StackStatus } from "./status/records.ts";
+import { ownReports, statusOf } from "./status/status.ts";
 import { Upkeep } from "./upkeep.ts";
 
 /** One node of a cluster that runs your own choice of protocols. Only the library creates a stack, and a release may add to it. */

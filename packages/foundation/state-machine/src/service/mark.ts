@@ -1,5 +1,5 @@
 // A service nests the user's state and commands in its own. So neither kind of group may open the other's data.
-import { OptionError } from "../errors.ts";
+import { OptionError } from "@coterie/options";
 
 /** A field that only the state of a service has. */
 export const serviceMark = "coterie:service";

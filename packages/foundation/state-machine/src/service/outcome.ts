@@ -1,4 +1,5 @@
-import { KeyReusedError, OptionError, RefusedError, ResultNotKeptError } from "../errors.ts";
+import { OptionError } from "@coterie/options";
+import { KeyReusedError, RefusedError, ResultNotKeptError } from "../errors.ts";
 import type { ServiceOutcome } from "./messages.ts";
 
 const keyLengthMax = 1_024;

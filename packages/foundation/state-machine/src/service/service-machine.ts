@@ -1,8 +1,7 @@
 // The state machine of a service. It stores idempotency keys, prepared transactions and events next to the user's state, so that
 // snapshots, digests and moves cover them.
-import { refuseAsync } from "@coterie/options";
+import { OptionError, refuseAsync } from "@coterie/options";
 import { atOnce } from "../callbacks.ts";
-import { OptionError } from "../errors.ts";
 import { isThenable } from "../results.ts";
 import { copy, type Parts, stateMachine } from "../simple/simple.ts";
 import type { LogPosition, StateMachine } from "../state-machine.ts";

@@ -1,5 +1,5 @@
 // What atomic commit needs of a service. It is defined here, so that @coterie/commit needs no replicated log.
-import { OptionError } from "../errors.ts";
+import { OptionError } from "@coterie/options";
 import type { PreparedEntry, ServiceCommand, ServiceOutcome, ServiceQuery } from "./messages.ts";
 
 interface Wait {

@@ -1,5 +1,6 @@
+import { OptionError } from "@coterie/options";
 import test from "ava";
-import { json, OptionError, stateMachine, values } from "../../src/index.ts";
+import { json, stateMachine, values } from "../../src/index.ts";
 import { fingerprintOf, serviceMachine } from "../../src/internal.ts";
 
 const stock = stateMachine({

@@ -1,4 +1,4 @@
-import type { MemberStatus, StackStatus } from "./status.ts";
+import type { MemberStatus, StackStatus } from "./records.ts";
 
 /** Returns two tables, of the nodes and of the groups. */
 export function formatStatus({ nodes, groups }: StackStatus): string {
