@@ -334,13 +334,14 @@ export class Parts implements AsyncDisposable {
   ): Promise<unknown> {
     const { link, roster, founding, oldData } = this.#context;
     const options = chooseShardsOptions(name, given);
+    this.#logs.choose(options.log);
     this.shardCounts.set(name, options.count);
     if (await founding.isInherited(name)) throw otherCount(name, undefined);
     const founders = await this.#foundersOf(part, name);
     await oldData.beforeUse(name);
     const drops = founding.dropsOf(name);
     this.#checkCount(name, options.count);
-    const logs = await this.#logs.open(options.log);
+    const logs = await this.#logs.open();
     const set = await ShardSet.open({ host: link.host, roster, name, options, founders, drops, logs });
     await this.#keep(part, set);
     this.#withFounders.add(name);

@@ -18,7 +18,7 @@ import { changedMembers, nothing } from "../follow/serving/serving.ts";
 import type { Refusal } from "../gen/follow.ts";
 import { ServiceRequest_Kind as Kind, type ServiceRequest, type ServiceResponse } from "../gen/service.ts";
 import type { ServiceOptions } from "./options.ts";
-import { pollMs, serviceMethod } from "./wire.ts";
+import { askMethod, commandMethod, pollMs } from "./wire.ts";
 
 /** A member of one shard's log. */
 export type ServiceLog = ConsensusHandle<ServiceCommand, ServiceOutcome, ServiceQuery, unknown>;
@@ -39,14 +39,17 @@ export class ServedReplicas implements Disposable {
   readonly #definition: object;
   readonly #limits: ServiceLimits;
   readonly #replicas: Map<string, Replica> = new Map();
-  readonly #served: Disposable;
+  readonly #served: DisposableStack = new DisposableStack();
 
   /** `definition` is the user's state machine. */
   constructor(host: Host, calls: Rpc, definition: object, options: Chosen<ServiceOptions>) {
     this.#host = host;
     this.#definition = definition;
     this.#limits = [options.keyTimeoutMs, options.keysMax, options.eventsMax];
-    this.#served = calls.serve(serviceMethod, (request, call) => this.#respond(request, call));
+    this.#served.use(
+      calls.serve(commandMethod, (request, call) => this.#respond(request, call), { once: true }),
+    );
+    this.#served.use(calls.serve(askMethod, (request, call) => this.#respond(request, call)));
   }
 
   /** Opens a replica, and serves it until `forget`. */

@@ -8,7 +8,7 @@ import { isTooLarge } from "../follow/queued-calls.ts";
 import type { CurrentMembers, Refusal } from "../gen/follow.ts";
 import { ServiceRequest_Kind as Kind, type ServiceRequest, type ServiceResponse } from "../gen/service.ts";
 import { inGroup } from "../protocol.ts";
-import { pollMs, serviceMethod } from "./wire.ts";
+import { askMethod, commandMethod, pollMs } from "./wire.ts";
 
 export interface RouteParts {
   /** The name of the shard's log. */
@@ -128,7 +128,7 @@ export class Route implements Disposable {
       membersVersion: this.#members?.version ?? 0,
     };
     const timeoutMs = Math.max(1, Math.min(attemptMsMax, call.deadline - now));
-    this.#rpc.call(to, serviceMethod, request, { timeoutMs }).then(
+    this.#rpc.call(to, kind === Kind.COMMAND ? commandMethod : askMethod, request, { timeoutMs }).then(
       (response) => this.#onResponse(call, attempt, to, response),
       (error: unknown) => this.#onRefusal(call, attempt, to, refusalOfCall(error)),
     );

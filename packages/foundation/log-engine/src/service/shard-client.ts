@@ -18,6 +18,8 @@ import type { Request, Route } from "./route.ts";
 /** The time limit of a call that sets none. */
 const defaultMs = 10_000;
 const pending = { pendingMax: 65_536, pendingBytesMax: 256 * 1024 * 1024 };
+/** A command whose attempt meets silence and then an expired session has an unknown outcome. So an idle session is replaced early. */
+const sessionIdleMs = sessionLimits().sessionTimeoutMs / 2;
 const body = values<never>();
 
 /** The errors that a caller gets as their own classes, by the ends of their codes. */
@@ -34,6 +36,8 @@ export class ShardClient implements ShardAccess {
   readonly #host: Host;
   readonly #route: Route;
   #session: Session<ServiceCommand, ServiceOutcome> | undefined;
+  /** When the log has last confirmed the session. */
+  #confirmedAt = 0;
   #opening: Promise<void> | undefined;
 
   constructor(host: Host, name: string, route: Route, preparedHere: ShardClient["preparedHere"]) {
@@ -50,10 +54,16 @@ export class ShardClient implements ShardAccess {
     // The caller may change the command while it waits for a session.
     const encoded = encodePooled(command);
     for (let left: Wait = { signal: wait.signal, timeoutMs: deadline.timeoutMs }; ; left = deadline.left) {
+      if (this.now() - this.#confirmedAt > sessionIdleMs) this.#session = undefined;
       const session = this.#session;
       try {
-        if (session) return await session.propose(encoded as never, left);
-        await this.#awaitSession(deadline);
+        if (session === undefined) {
+          await this.#awaitSession(deadline);
+          continue;
+        }
+        const outcome = await session.propose(encoded as never, left);
+        this.#confirmedAt = this.now();
+        return outcome;
       } catch (error) {
         if (
           !(error instanceof MemberRefusedError) ||
@@ -72,6 +82,7 @@ export class ShardClient implements ShardAccess {
     this.#opening ??= this.#send<number>({ kind: Kind.OPEN_SESSION, body: nothing }, {})
       .then((id) => {
         this.#session = this.#sessionOf(id);
+        this.#confirmedAt = this.now();
       })
       .finally(() => (this.#opening = undefined));
     try {

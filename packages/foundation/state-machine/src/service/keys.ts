@@ -5,7 +5,7 @@ export interface Keys {
   /** In the order in which they were stored. Most have only a result, which saves an object. */
   readonly stored: Map<
     string,
-    readonly [fingerprint: number, expiresAt: number, result: unknown, failure?: ServiceOutcome]
+    readonly [fingerprint: number, storedAt: number, result: unknown, failure?: ServiceOutcome]
   >;
   /** The log time of the next search for expired keys. */
   sweepAt: number;
@@ -14,11 +14,12 @@ export interface Keys {
 /** Each search first walks over the holes that earlier deletions have left in the map, so it must be rare. */
 const sweepMs = 1_000;
 
-export function expireKeys(keys: Keys, time: number): void {
+/** The latest timeout applies to all keys, so the oldest key always expires first. */
+export function expireKeys(keys: Keys, time: number, [keyTimeoutMs]: ServiceLimits): void {
   if (time < keys.sweepAt || keys.stored.size === 0) return;
   keys.sweepAt = time + sweepMs;
-  for (const [key, [, expiresAt]] of keys.stored) {
-    if (expiresAt > time) return;
+  for (const [key, [, storedAt]] of keys.stored) {
+    if (storedAt + keyTimeoutMs > time) return;
     keys.stored.delete(key);
   }
 }
@@ -43,13 +44,9 @@ export function storeKey(
   [key, fingerprint]: Key,
   outcome: ServiceOutcome,
   time: number,
-  [keyTimeoutMs]: ServiceLimits,
 ): void {
-  const expiresAt = time + keyTimeoutMs;
   stored.set(
     key,
-    outcome.is === "applied"
-      ? [fingerprint, expiresAt, outcome.result]
-      : [fingerprint, expiresAt, undefined, outcome],
+    outcome.is === "applied" ? [fingerprint, time, outcome.result] : [fingerprint, time, undefined, outcome],
   );
 }

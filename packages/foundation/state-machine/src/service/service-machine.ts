@@ -93,7 +93,7 @@ class Step {
 
   run(command: ServiceCommand): ServiceOutcome {
     const { keys, prepared } = this.#state;
-    expireKeys(keys, this.#at.time);
+    expireKeys(keys, this.#at.time, this.#limits);
     if (command.op === "tick") return { is: "applied" };
     if (command.op !== "apply" && command.op !== "prepare")
       return this.#end(command.id, command.op === "commit");
@@ -146,7 +146,7 @@ class Step {
   }
 
   #store(key: Key | undefined, outcome: ServiceOutcome): ServiceOutcome {
-    if (key) storeKey(this.#state.keys, key, outcome, this.#at.time, this.#limits);
+    if (key) storeKey(this.#state.keys, key, outcome, this.#at.time);
     return outcome;
   }
 }

@@ -172,3 +172,13 @@ test("service: stored commands and outcomes keep their bytes", (t) => {
     t.deepEqual(codec.decode(Uint8Array.fromHex(hex)), value);
   }
 });
+
+test("service: a lower timeout frees the room of older keys too", (t) => {
+  const limits = [3_600_000, 1, 100];
+  const { take, at } = service(stock, limits);
+  take(1, "a");
+  at.time = 6_000;
+  t.is(take(1, "b").is, "full");
+  [limits[0], at.time] = [5_000, 7_000];
+  t.is(take(1, "b").is, "applied");
+});

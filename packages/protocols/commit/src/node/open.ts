@@ -8,7 +8,10 @@ import { decisionMachine } from "../core/replicated/decision-machine.ts";
 import { drawRun } from "../core/replicated/registrations.ts";
 import { Message } from "../gen/commit.ts";
 import { type CoordinatorOptions, chooseCoordinatorOptions } from "../options.ts";
+import type { Participant } from "../participants/participant.ts";
+import { ReplicatedStore } from "../participants/replicated/replicated-key-values.ts";
 import { warnIfRestored } from "../participants/replicated/restored-warning.ts";
+import { ShardParticipant } from "../participants/shards/shard-participant.ts";
 import { takeoversOf } from "../participants/takeover/takeover.ts";
 import type { Coordinator } from "./coordinator.ts";
 import { CoordinatorLog } from "./coordinator-log.ts";
@@ -29,6 +32,9 @@ const rememberedMax = 16_384;
 const decisionGroup = "commit-decisions";
 /** Number of quorum decisions that a node remembers, for nodes that were disconnected. */
 const membershipsMax = 100_000;
+
+const isReplicated = (one: Participant): boolean =>
+  one instanceof ReplicatedStore || one instanceof ShardParticipant;
 
 /** What `createCoordinator` resolves with. */
 export type CoordinatorHandle = Coordinator & Closable;
@@ -101,6 +107,7 @@ export async function createCoordinator(
       names,
       shared: new Set(participants.filter((one) => one.shared || one.recoversAgain).map(({ name }) => name)),
       sharedData: new Set(participants.filter((one) => one.shared).map(({ name }) => name)),
+      replicated: new Set(participants.filter(isReplicated).map(({ name }) => name)),
       rememberedMax,
       termination,
       acceptors,

@@ -294,3 +294,23 @@ test("a participant that has discarded a quorum's record is unsure of it, also w
     messages.vote({ name: "store", transaction: "a:log:rs:rs", phase: "forced", recovered: false, peers }, 0);
   t.deepEqual(sent, [false, true], "two nodes have no quorum");
 });
+
+test("an adopted transaction that has left the replica is dropped without an outcome, and can be adopted again", (t) => {
+  const store = new Set(["store"]);
+  const prepared = [{ transaction: idOf("log"), participants: [] }];
+  const doubtsAfter = (core, listed) => {
+    core.participants.recovered("store", listed, 0);
+    return [...core.participants.inDoubt()].length;
+  };
+  const replica = node("b", { shared: store, replicated: store });
+  t.deepEqual(
+    [prepared, prepared, [], prepared].map((listed) => doubtsAfter(replica, listed)),
+    [1, 1, 0, 1],
+  );
+  t.false(tasks(replica.drain()).includes("abort"));
+  const database = node("b", { shared: store });
+  t.deepEqual(
+    [prepared, []].map((listed) => doubtsAfter(database, listed)),
+    [1, 1],
+  );
+});

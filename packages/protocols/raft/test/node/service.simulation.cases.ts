@@ -20,11 +20,12 @@ const counting = stateMachine({
 });
 
 /** Three voters, a client on n4 that was told only of n1, and n5, which can be added. */
-async function cluster(limits = {}, sessions = {}) {
+async function cluster(limits = {}, sessions = {}, network = {}) {
   const log = (host, options) => createRaft(host, { ...options, sessions });
   const world = new World({
     seed: 1,
     nodes: 5,
+    network,
     start: (host) =>
       host.id === "n4"
         ? connectGroup(host, { group: "count", members: ["n1"] })
@@ -178,4 +179,37 @@ test("service: closing and aborting end open calls, and limits arrive as their o
     ["StoppedError", true],
     ["StoppedError", false],
   ]);
+});
+
+test("service: a client that has been idle for hours writes through a failover", async (t) => {
+  const { world, call, leader } = await cluster({}, { sessionTimeoutMs: 1_000 });
+  await call((client) => client.propose({ add: 1 }));
+  await world.runFor(2_000);
+  // Only the client's clock needs to see the hours.
+  world.drift("n4", 4e9);
+  await world.runFor(1_000);
+  world.drift("n4", 0);
+  world.crash(leader(), "power");
+  t.is(await call((client) => client.propose({ add: 1 })), 2);
+});
+
+test("service: a refused command has no effect, even if the network duplicates it", async (t) => {
+  const { world, call } = await cluster(
+    { log: (host, options) => createRaft(host, { ...options, pendingMax: 6 }) },
+    {},
+    { duplicate: 0.5, reorder: 0.2, delay: { minMs: 0.2, meanMs: 3 } },
+  );
+  await call((client) => client.propose({ add: 0 }));
+  let applied = 0;
+  const add = async (client) => {
+    for (let i = 0; i < 20; i++)
+      applied += await client.propose({ add: 1 }).then(
+        () => 1,
+        (error) => Number(error.mayCommit),
+      );
+  };
+  await call((client) => Promise.all(Array.from({ length: 16 }, () => add(client))));
+  await world.runFor(2_000);
+  t.true(applied < 320);
+  t.is(await call((client) => client.read(null)), applied);
 });

@@ -1,5 +1,4 @@
 import {
-  hasLeft,
   hasLeftShard,
   noteLeftShard,
   type ServedReplicas,
@@ -8,7 +7,7 @@ import {
 import type { Host } from "@coterie/node-kit";
 import type { Plan } from "./plan.ts";
 import type { Logs } from "./shared-logs.ts";
-import type { Report } from "./survey.ts";
+import { type Report, showsRemoval } from "./survey.ts";
 
 export interface LocalReplicasParts {
   readonly host: Host;
@@ -84,7 +83,7 @@ export class LocalReplicas implements AsyncDisposable {
     const { host, plan, served } = this.#parts;
     return this.#inTurn(shard, async () => {
       const [name, log] = [plan.logs[shard]!, this.open.get(shard)];
-      if (log === undefined || (report && !hasLeft(host.id, log.status().membersIndex, report))) return;
+      if (log === undefined || (report && !showsRemoval(report, log))) return;
       this.open.delete(shard);
       served.forget(name);
       // From now on, it acknowledges nothing that a leader could rely on.

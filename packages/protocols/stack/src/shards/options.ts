@@ -11,7 +11,7 @@ import type { Logs } from "./shared-logs.ts";
 export interface ShardsOptions<Command, Result, Query, Answer, Event> extends ServiceOptions {
   /** A result of `stateMachine()`. Each shard has its own state. */
   readonly stateMachine: DefinedStateMachine<Command, Result, Query, Answer, Event>;
-  /** `createRaftGroups`, `createPaxosGroups`, `createZabGroups`, or a function that calls one. The stack calls each function once. */
+  /** `createRaftGroups`, `createPaxosGroups`, `createZabGroups`, or a function that calls one. It is the same for all shards of a stack. */
   readonly log: (host: Host) => Promise<Logs>;
   /** The number of shards. It can never change, so choose a few times the number of nodes that you expect. Default: 1. */
   readonly count?: number;

@@ -170,6 +170,7 @@ export class ShardSet implements AsyncDisposable {
     shards: Iterable<number>,
     whyNot: (report: Report) => string | undefined | Promise<string | undefined>,
     { signal: own, timeoutMs = progressMs }: Wait,
+    helpLeaderless?: (shards: readonly number[], signal: AbortSignal) => Promise<void>,
   ): Promise<void> {
     const { clock, failed } = this.#host;
     const signal = AbortSignal.any([this.#closing.signal, failed, own ?? failed]);
@@ -182,6 +183,10 @@ export class ShardSet implements AsyncDisposable {
         if (reason === undefined && left.delete(shard)) endsAt = clock.now() + timeoutMs;
       const [first] = left;
       if (first === undefined) return;
+      await helpLeaderless?.(
+        [...left].filter((shard) => !reasons.has(shard)),
+        signal,
+      );
       if (clock.now() < endsAt) continue;
       const reason =
         reasons.get(first) ?? "has no leader that answers. Start most of the nodes with its replicas";
@@ -191,7 +196,7 @@ export class ShardSet implements AsyncDisposable {
   }
 
   /** Resolves once this folder has each vote that its id has. An emptied or restored folder does not know which these are. */
-  join(wait: Wait): Promise<void> {
+  async join(wait: Wait): Promise<void> {
     const { id } = this.#host;
     const mayHaveVotes = this.#roster.isNew && this.#roster.stateOf(id) !== "joining";
     const whyNot = async ({ shard, voters }: Report): Promise<string | undefined> => {
@@ -208,7 +213,21 @@ export class ShardSet implements AsyncDisposable {
         ? undefined
         : `has not given ${id} its vote yet`;
     };
-    return this.#await(mayHaveVotes ? this.plan.logs.keys() : this.replicas.open.keys(), whyNot, wait);
+    // A shard that lists this node may need its folder to begin, or to get a leader after an adoption.
+    const openListed = async (shards: readonly number[], signal: AbortSignal): Promise<void> => {
+      const reports = await this.#survey(
+        shards.filter((shard) => !this.replicas.open.has(shard)),
+        false,
+        signal,
+      );
+      await Promise.all(reports.map(({ shard, voters }) => voters.includes(id) && this.replicas.add(shard)));
+    };
+    await this.#await(
+      mayHaveVotes ? this.plan.logs.keys() : this.replicas.open.keys(),
+      whyNot,
+      wait,
+      openListed,
+    );
   }
 
   /** Throws `MembershipError` unless each shard has a majority. */

@@ -1,5 +1,6 @@
 import type { ServiceLog } from "@coterie/log-engine/internal";
 import type { Host } from "@coterie/node-kit";
+import { OptionError } from "@coterie/options";
 import type { NodeId } from "@coterie/ports";
 import type { ServiceMachine } from "@coterie/state-machine/internal";
 
@@ -13,22 +14,32 @@ export interface Logs extends AsyncDisposable {
   destroy(group: string): Promise<void>;
 }
 
-/** A host can open a protocol's groups only once, so all sharded services of a stack share them. */
+/** A host has one journal for many groups, so all sharded services of a stack share it. */
 export class SharedLogs implements AsyncDisposable {
   readonly #host: Host;
-  readonly #opened: Map<unknown, Promise<Logs>> = new Map();
+  #create: ((host: Host) => Promise<Logs>) | undefined;
+  #opened: Promise<Logs> | undefined;
 
   constructor(host: Host) {
     this.#host = host;
   }
 
-  open(create: (host: Host) => Promise<Logs>): Promise<Logs> {
-    if (!this.#opened.has(create)) this.#opened.set(create, (async () => create(this.#host))());
-    return this.#opened.get(create)!;
+  /** Throws `OptionError` if another service has chosen another function. */
+  choose(create: (host: Host) => Promise<Logs>): void {
+    this.#create ??= create;
+    if (create !== this.#create)
+      throw new OptionError(
+        "All shards of a stack share one journal. Pass the same function as log to each call of part.shards.",
+      );
+  }
+
+  async open(): Promise<Logs> {
+    this.#opened ??= this.#create!(this.#host);
+    return this.#opened;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const logs of await Promise.allSettled(this.#opened.values()))
-      if (logs.status === "fulfilled") await logs.value[Symbol.asyncDispose]();
+    const [logs] = await Promise.allSettled([this.#opened]);
+    if (logs.status === "fulfilled") await logs.value?.[Symbol.asyncDispose]();
   }
 }

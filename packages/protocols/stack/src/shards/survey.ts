@@ -1,4 +1,4 @@
-import { type Changeable, type ReportedMembers, settledAt } from "@coterie/log-engine/internal";
+import { type Changeable, hasLeft, type ReportedMembers, settledAt } from "@coterie/log-engine/internal";
 import type { Method, Rpc } from "@coterie/node-kit/rpc";
 import { jsonCodec } from "@coterie/node-kit/wire";
 import type { NodeId } from "@coterie/ports";
@@ -9,6 +9,19 @@ export interface Report extends ReportedMembers {
   readonly shard: number;
   readonly learners: readonly NodeId[];
   readonly settled: number | null;
+  /** The term of the last entry that the replica knows to be committed. */
+  readonly term: number;
+}
+
+/**
+ * Whether a report shows that a replica's removal is committed. Indexes compare only within one history, so terms come first: a
+ * recovery or an adoption continues in a later term.
+ */
+export function showsRemoval(report: Report, own: Changeable): boolean {
+  const { id, log, members } = own.inspect!();
+  return (
+    report.term >= log.last.term && hasLeft(id, report.term > log.last.term ? 0 : members.changedAt, report)
+  );
 }
 
 export interface Question {
@@ -28,9 +41,15 @@ export const surveyMethod: Method<Question, Report[]> = {
 export const verifyMs: number = quickCall.timeoutMs;
 
 export function reportOf(shard: number, log: Changeable): Report {
-  const { members } = log.inspect!();
+  const { members, commitIndex, log: entries } = log.inspect!();
   const voters = [...new Set([...members.voters, ...members.outgoing])];
-  return { shard, voters, learners: members.learners, settled: settledAt(log) ?? null };
+  return {
+    shard,
+    voters,
+    learners: members.learners,
+    settled: settledAt(log) ?? null,
+    term: entries.term(commitIndex) ?? 0,
+  };
 }
 
 /** Returns the reports of the nodes that answer. With `isCurrent`, it ends once each shard has its report. */

@@ -25,6 +25,8 @@ export interface ParticipantsCoreOptions extends LogAge, Pace {
   readonly shared: ReadonlySet<string>;
   /** Those of them whose transactions may have prepared through another node. */
   readonly sharedData: ReadonlySet<string>;
+  /** Those whose `recover` returns a transaction for as long as it is prepared in this node's replica. */
+  readonly replicated?: ReadonlySet<string>;
   /** Number of ended transactions to remember, so that late messages have no effect. */
   readonly rememberedMax: number;
   /** The nodes that decide in place of the coordinator. */
@@ -59,6 +61,8 @@ export class ParticipantsCore {
   readonly #messages: ParticipantMessages;
   /** Participants that have not recovered yet, and therefore receive no messages. */
   readonly #recovering: Map<string, Backoff> = new Map();
+  /** The result of each replicated participant's last `recover`. */
+  readonly #listed: Map<string, readonly TransactionId[]> = new Map();
   /** When `recover` is next called for shared participants. */
   #recoverAt = Number.POSITIVE_INFINITY;
   readonly #alarm: Alarm = new Alarm();
@@ -326,6 +330,11 @@ export class ParticipantsCore {
   ): void {
     const first = this.#recovering.delete(name);
     if (!first && !this.#options.shared.has(name)) return;
+    if (this.#options.replicated?.has(name))
+      this.#dropFinished(
+        name,
+        prepared.map(({ transaction }) => transaction),
+      );
     for (const { transaction, participants } of prepared) {
       const known = this.#branchOf(name, transaction);
       // A failover has taken back the operator's decision.
@@ -354,6 +363,19 @@ export class ParticipantsCore {
       this.#alarm.by(branch.backoff.at);
       this.forced(name, transaction);
     }
+  }
+
+  /**
+   * Another node may have finished an adopted transaction so long ago that its decision is forgotten. Dropping the branch decides
+   * nothing: each replica that still has the transaction adopts it.
+   */
+  #dropFinished(name: string, listed: readonly TransactionId[]): void {
+    const still = new Set(listed);
+    for (const transaction of this.#listed.get(name) ?? []) {
+      const branch = still.has(transaction) ? undefined : this.#branchOf(name, transaction);
+      if (branch?.recovered && branch.phase === "prepared") this.#branches.delete(keyOf(name, transaction));
+    }
+    this.#listed.set(name, listed);
   }
 
   /** Called when the participant has voted: yes, read-only, or no with a reason. */
