@@ -2,11 +2,14 @@
 export type {
   Change,
   ChangeOptions,
+  ChangesOptions,
   ClientOf,
   ConnectedGroup,
   Entry,
   FollowerSummary,
+  GroupCallOptions,
   GroupClient,
+  GroupProposeOptions,
   LeaderInspection as Inspection,
   Leadership,
   LeaderWork,
@@ -20,6 +23,7 @@ export type {
   ServedGroup,
   ServeGroupOptions,
   Session,
+  ShardChoice,
 } from "@coterie/log-engine";
 export type { GroupOptions } from "./node/consensus-groups.ts";
 export type { GroupsRecovery } from "./node/recovery/recover-groups.ts";

@@ -1,4 +1,13 @@
-export type { Change, GroupClient } from "@coterie/log-engine";
+export type {
+  Change,
+  ChangesOptions,
+  GroupCallOptions,
+  GroupClient,
+  GroupProposeOptions,
+  Leadership,
+  LeaderWork,
+  ShardChoice,
+} from "@coterie/log-engine";
 export { MembershipError, NotBegunError } from "./errors.ts";
 export { dropGroup, type RemoveOptions, removeNode, stackStatus } from "./from-outside.ts";
 export type { Founders } from "./groups/founding.ts";

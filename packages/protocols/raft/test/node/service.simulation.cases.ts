@@ -202,11 +202,10 @@ test("service: a refused command has no effect, even if the network duplicates i
   await call((client) => client.propose({ add: 0 }));
   let applied = 0;
   const add = async (client) => {
-    for (let i = 0; i < 20; i++)
-      applied += await client.propose({ add: 1 }).then(
-        () => 1,
-        (error) => Number(error.mayCommit),
-      );
+    for (let i = 0; i < 20; i++) {
+      const error = await client.propose({ add: 1 }).catch((error) => error);
+      if (error.mayCommit !== false) applied++;
+    }
   };
   await call((client) => Promise.all(Array.from({ length: 16 }, () => add(client))));
   await world.runFor(2_000);
