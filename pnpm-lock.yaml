@@ -524,6 +524,9 @@ importers:
       '@coterie/dht':
         specifier: workspace:^
         version: link:../../packages/protocols/dht
+      '@coterie/simulation':
+        specifier: workspace:^
+        version: link:../../packages/testing/simulation
       '@coterie/test-support':
         specifier: workspace:*
         version: link:../../tools/test-support

@@ -5,6 +5,7 @@ import "./deploy.cases.ts";
 import "./examples.cases.ts";
 import "./http/http.cases.ts";
 import "./node/keyring.cases.ts";
+import "./lab/bank.cases.ts";
 import "./lab/documents.cases.ts";
 import "./lab/lab.cases.ts";
 import "./lab/page-server.cases.ts";

@@ -12,7 +12,7 @@ export interface NodeParts {
   readonly keys: Keys;
   /** Undefined if the node was started without seeds. */
   readonly gossip: Membership | undefined;
-  /** Opens a further group, for which the node's readiness then waits. */
+  /** Opens a further group, which follows the cluster's members. The node's readiness waits for it. */
   readonly openLog: OpenLog;
 }
 

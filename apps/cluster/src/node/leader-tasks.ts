@@ -1,7 +1,9 @@
 import type { Host } from "@coterie/host";
+import { hastenFirstElection } from "@coterie/log-engine";
 import { Reconciler } from "@coterie/service-kit/internal";
-import type { Group } from "@coterie/service-kit/internal/node";
+import type { Group, RunningNode } from "@coterie/service-kit/internal/node";
 import type { Logger } from "pino";
+import { heartbeatIntervalMs, type OpenLog } from "./consensus.ts";
 
 export const checkEveryMs = 1_000;
 /** The time limit of a leader's work. */
@@ -40,5 +42,15 @@ export function followMembers(
   return () => {
     cancel();
     unsubscribe();
+  };
+}
+
+/** Wraps `open`, so that each group that it opens has the members of `followed` until the node closes. */
+export function followingLogs(node: RunningNode, open: OpenLog, followed: Group, logger: Logger): OpenLog {
+  return async (host, options) => {
+    const group = await open(host, { ...options, heartbeatIntervalMs });
+    node.defer(hastenFirstElection(host, group));
+    node.defer(followMembers(host, options.group, group, followed, logger));
+    return group;
   };
 }

@@ -9,6 +9,7 @@ import { checkStored, groupName, protocols } from "./consensus.ts";
 import type { NodeExtension } from "./extension.ts";
 import { hostOptionsOf } from "./host.ts";
 import { openKeys } from "./keys.ts";
+import { followingLogs } from "./leader-tasks.ts";
 import { openLocks } from "./locks.ts";
 import { Members } from "./members.ts";
 import { openMembership } from "./membership.ts";
@@ -67,7 +68,7 @@ async function openParts(
   metrics.watch(parts.groups, host);
 
   // @coterie/crdt, @coterie/commit and @coterie/hashing: the extension's shared text and bank.
-  const openLog = parts.logs(protocols[consensus].open);
+  const openLog = followingLogs(parts, parts.logs(protocols[consensus].open), keys.log, logger);
   const extended = extension && parts.use(await extension.open({ settings, host, keys, gossip, openLog }));
 
   // The HTTP API serves the parts above.

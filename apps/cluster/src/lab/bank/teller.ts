@@ -44,9 +44,8 @@ export class Teller implements AsyncDisposable {
     this.#switch = new AbortController();
     const { signal } = this.#switch;
     const random = seededRandom(Date.now());
-    const accounts = new Set<string>();
-    const all = Array.from({ length: tellers }, (_, i) => this.#move(i, random, accounts, signal));
-    this.#running = Promise.all([...all, this.#audit(accounts, signal)]);
+    const all = Array.from({ length: tellers }, (_, i) => this.#move(i, random, signal));
+    this.#running = Promise.all([...all, this.#audit(signal)]);
   }
 
   async off(): Promise<void> {
@@ -62,11 +61,10 @@ export class Teller implements AsyncDisposable {
     return (await Promise.all(this.#urls().map(ask))).flatMap((steps) => steps ?? []);
   }
 
-  async #move(teller: number, random: Random, accounts: Set<string>, signal: AbortSignal): Promise<void> {
+  async #move(teller: number, random: Random, signal: AbortSignal): Promise<void> {
     const name = `${Date.now().toString(36)}-${teller}`;
     for (let number = 0; !signal.aborted; number++) {
       const transfer: Transfer = { ...drawTransfers(1, random)[0]!, id: `${name}-${number}` };
-      for (const account of [transfer.from, transfer.to]) accounts.add(account);
       const isDone = await this.#ask("/bank/transfer", transfer, signal);
       if (isDone !== undefined) this.#moved++;
       await sleep(pauseMs, undefined, { signal }).catch(() => {});
@@ -74,14 +72,12 @@ export class Teller implements AsyncDisposable {
   }
 
   /** Every initial balance is 0, so the sum of all balances must always be 0. */
-  async #audit(accounts: ReadonlySet<string>, signal: AbortSignal): Promise<void> {
+  async #audit(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       await sleep(auditEveryMs, undefined, { signal }).catch(() => {});
-      if (accounts.size === 0 || signal.aborted) continue;
-      const names = [...accounts];
-      const found = await this.#ask<{ cents: number }>("/bank/sum", names, signal);
-      // Money may have gone to an account that was opened after the request was sent.
-      if (found === undefined || accounts.size > names.length) continue;
+      if (signal.aborted) return;
+      const found = await this.#ask<{ cents: number }>("/bank/sum", {}, signal);
+      if (found === undefined) continue;
       this.#sums++;
       if (found.cents !== 0) this.#missing = found.cents;
     }

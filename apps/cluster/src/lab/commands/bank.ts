@@ -18,13 +18,11 @@ export interface BankOptions extends TrialOptions {
 }
 
 const drawnCount = 300;
-/** Each transfer reads two balances. With more concurrent transfers, too many transactions would conflict. */
+/** With more concurrent transfers, each pause for a sum would abort too many. */
 const concurrencyMax = 8;
 const kills = 3;
 const downMs = 1_000;
 const auditEveryMs = 500;
-/** With more accounts than this, the sum of the balances is only checked at the end. */
-const auditedMax = 20;
 const transfersAskedMax = 1_000;
 
 const post = (body: unknown): RequestInit => ({ method: "POST", body: JSON.stringify(body) });
@@ -54,7 +52,6 @@ function unlessNoAnswer(error: unknown): undefined {
 async function move(
   supervisor: Supervisor,
   transfers: readonly Transfer[],
-  accounts: readonly string[],
   { concurrency, say }: BankOptions,
 ): Promise<Run> {
   const began = performance.now();
@@ -63,9 +60,12 @@ async function move(
   const steps: Step[] = [];
   const over = new AbortController();
   let ended = 0;
+  /** How many transfers may begin. Otherwise, all could end while the first killed node restarts. */
+  let allowed = 0;
 
   const breakNodes = async (): Promise<void> => {
     for (let i = 1; i <= kills; i++) {
+      allowed = ((i + 0.5) * transfers.length) / (kills + 1);
       while (ended < (i * transfers.length) / (kills + 1)) await sleep(10);
       const member = supervisor.members[i % supervisor.members.length]!;
       steps.push(...(await stepsOf(member)));
@@ -77,20 +77,21 @@ async function move(
   };
   const audit = async (): Promise<void> => {
     const client = clientOf(supervisor, 0);
-    while (accounts.length <= auditedMax && !over.signal.aborted) {
+    while (!over.signal.aborted) {
       // During many concurrent transfers, computing the sum may time out. The next attempt may succeed.
-      const found = await client
-        .ask<{ cents: number }>("/bank/sum", post(accounts), true)
-        .catch(unlessNoAnswer);
+      const found = await client.ask<{ cents: number }>("/bank/sum", post({}), true).catch(unlessNoAnswer);
       if (found !== undefined) sums.push(found.cents);
       await sleep(auditEveryMs, undefined, { signal: over.signal }).catch(() => {});
     }
   };
-  const broken = breakNodes();
+  const broken = breakNodes().finally(() => (allowed = transfers.length));
   const audited = audit();
   const clients = supervisor.members.map((_, i) => clientOf(supervisor, i));
   async function* all(): AsyncGenerator<Transfer> {
-    yield* transfers;
+    for (const [index, transfer] of transfers.entries()) {
+      while (index >= allowed) await sleep(10);
+      yield transfer;
+    }
   }
   const bar = progress("transfers", transfers.length);
   await forEachConcurrently(all(), Math.min(concurrency, concurrencyMax), async (transfer) => {
@@ -177,7 +178,7 @@ export async function bank(options: BankOptions): Promise<number> {
   const accounts = [...new Set(transfers.flatMap(({ from, to }) => [from, to]))];
   return trial(options, { bank: true, locks: false }, async (supervisor) => {
     say(`${transfers.length} transfers between ${accounts.length} accounts at three branches`);
-    const { acknowledged, sums, steps, seconds } = await move(supervisor, transfers, accounts, options);
+    const { acknowledged, sums, steps, seconds } = await move(supervisor, transfers, options);
     const { missing, wrong, sum } = await readBooks(supervisor, transfers, accounts, acknowledged);
     if (timeline !== undefined) {
       await draw(supervisor, steps, timeline);

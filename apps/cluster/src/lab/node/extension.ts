@@ -1,6 +1,6 @@
+import { protocols } from "../../node/consensus.ts";
 import type { NodeExtension } from "../../node/extension.ts";
 import { openBank } from "../bank/bank.ts";
-import { onDemand } from "../bank/on-demand.ts";
 import { bankRoutes } from "../bank/routes.ts";
 import { openDocuments } from "../documents/documents.ts";
 import { documentRoutes } from "../documents/routes.ts";
@@ -17,7 +17,7 @@ export interface LabParts {
   readonly documents: boolean;
   /** The page for browsers. */
   readonly page: boolean;
-  /** The bank of `--scenario bank`. If true, it is opened when the node starts, not at the first request. */
+  /** The bank of `--scenario bank`. */
   readonly bank: boolean;
 }
 
@@ -43,10 +43,10 @@ export function labExtension(parts: LabParts, lab?: () => LabSettings): NodeExte
       await using opening = new AsyncDisposableStack();
       // @coterie/crdt: the shared text, with a replica on each member of the keys' log.
       const documents = parts.documents ? opening.use(await openDocuments(host, keys.log)) : undefined;
-      // @coterie/commit and @coterie/hashing: transfers between three stores, on Raft or Paxos.
-      const bank = parts.bank
-        ? opening.use(await openBank(host, openLog, settings.voters))
-        : trace && opening.use(onDemand(() => openBank(host, openLog, settings.voters)));
+      // @coterie/commit and @coterie/hashing: transfers between three groups, on Raft or Paxos.
+      // It opens with the node, because its groups must follow each change of the members.
+      const logs = { voters: settings.voters, log: openLog, legacyLog: protocols[settings.consensus].open };
+      const bank = parts.bank || trace ? opening.use(await openBank(host, logs)) : undefined;
       const reports = opening.use(new Reports(settings.consensus, host, keys, gossip));
       // @coterie/gossip: rumors, which spread among the members that gossip has found.
       const rumors = trace && gossip && opening.use(openRumors(host, gossip));

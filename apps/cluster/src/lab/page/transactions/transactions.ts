@@ -28,7 +28,7 @@ async function learn(): Promise<void> {
   changed();
 }
 
-/** The transfers. Leaves out transactions that have only read balances to add them up. */
+/** The transfers. Leaves out attempts that no branch has prepared. */
 function all(): (readonly Step[])[] {
   const steps = Array.from(known.values(), (own) => [...own.values()].sort((a, b) => a.at - b.at));
   return steps.filter((own) => own.some(({ state }) => state === "committed" || state === "prepared"));
