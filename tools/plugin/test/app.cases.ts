@@ -5,7 +5,7 @@ import test from "ava";
 import appGenerator from "../src/app/generator.ts";
 
 const menu = "apps/docs/src/menu.ts";
-const all = ["clocks", "crdt", "gossip", "hashing", "commit", "raft", "paxos"];
+const all = ["clocks", "crdt", "gossip", "hashing", "shards", "commit", "raft", "paxos"];
 
 function workspace(): Tree {
   const tree = createTreeWithEmptyWorkspace();
@@ -21,10 +21,16 @@ async function generate(...protocols: string[]): Promise<Tree> {
 }
 
 test("an app has the named protocols and the transport, and depends on exactly what it imports", async (t) => {
-  for (const named of [all, ["transport"], ["raft", "gossip", "raft"], ...all.map((one) => [one])]) {
+  for (const named of [
+    all,
+    ["transport"],
+    ["commit", "shards"],
+    ["raft", "gossip", "raft"],
+    ...all.map((one) => [one]),
+  ]) {
     const tree = await generate(...named);
     const protocols = [...new Set(["transport", ...named])];
-    const common = ["adopt", "examples", "node", "remove", "routes", "settings", "stack", "start"];
+    const common = ["admin", "adopt", "examples", "node", "routes", "settings", "stack", "start"];
     const files = [...protocols, ...common].map((name) => `${name}.ts`);
     t.deepEqual(tree.children("apps/my-app/src").sort(), files.sort());
     const read = (file: string): string => tree.read(`apps/my-app/${file}`, "utf8")!;
@@ -43,6 +49,15 @@ test("an app's ring follows gossip's members, if the app has gossip", async (t) 
     (await generate(...named)).read("apps/my-app/src/hashing.ts", "utf8")!;
   t.regex(await ringOf("hashing", "gossip"), /members\.follow\(ring\)/);
   t.regex(await ringOf("hashing"), /new HashRing\(roster\.members\(\)\)/);
+});
+
+test("an app with shards transfers between them, if it has commit", async (t) => {
+  const sourceOf = async (file: string, ...named: string[]) =>
+    (await generate(...named)).read(`apps/my-app/src/${file}.ts`, "utf8")!;
+  t.regex(await sourceOf("commit", "commit", "shards"), /commitAll\(/);
+  t.notRegex(await sourceOf("commit", "commit"), /ledger/);
+  t.regex(await sourceOf("routes", "commit", "shards"), /POST \/transfer/);
+  t.notRegex(await sourceOf("routes", "shards"), /transfer/);
 });
 
 test("the root tsconfig.json and the site's menu list an app, and git ignores its data", async (t) => {

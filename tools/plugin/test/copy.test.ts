@@ -9,7 +9,7 @@ import test from "ava";
 import { root as workspace } from "../../launch/projects.mjs";
 
 const execute = promisify(execFile);
-const protocols = ["transport", "clocks", "crdt", "gossip", "hashing", "commit", "raft", "paxos"];
+const protocols = ["transport", "clocks", "crdt", "gossip", "hashing", "shards", "commit", "raft", "paxos"];
 
 /** Copies all files of the working tree that git does not ignore. */
 async function copyWorkspace(to: string): Promise<void> {

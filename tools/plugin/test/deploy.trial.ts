@@ -555,7 +555,7 @@ test("a stopping node refuses new requests, and says of one that does not finish
   t.regex(n1.output, /ends 1 requests/);
 });
 
-for (const protocol of ["transport", ...allProtocols])
+for (const protocol of ["transport", "shards", ...allProtocols])
   test(`an unchanged app with only ${protocol} starts, gets a new machine, grows, shrinks and stops`, async (t) => {
     const cluster = await Deployment.create(t, [protocol], { keepExamples: true });
     const hasRun = (node: Node) => until(() => node.output.includes(`"msg":"${protocol}: `));
@@ -576,6 +576,27 @@ for (const protocol of ["transport", ...allProtocols])
     for (const node of cluster.othersThan("n3")) t.is(await node.stop(), 0, node.output);
     t.notRegex(cluster.output, /Error/);
   });
+
+test("a sharded app serves its routes on any node, and its commands show zones and logs", async (t) => {
+  const cluster = await Deployment.create(t, ["shards", "commit"], { keepExamples: true });
+  const nodes = cluster.ids.map((id) => cluster.start(id, { COTERIE_ZONE: `rack-${id}` }));
+  for (const node of nodes) await until(() => node.output.includes('"msg":"commit: the savings'));
+  const post = async ({ env }: Node, path: string) =>
+    (await fetch(`http://${env.COTERIE_HTTP}${path}`, { method: "POST" })).status;
+  for (const node of nodes) {
+    t.is(await post(node, "/deposit?account=ada&amount=50&key=a"), 200);
+    t.is(await post(node, "/transfer?from=ada&to=bob&amount=20&key=b"), 200);
+  }
+  t.is(await post(nodes[0], "/transfer?from=ada&to=bob&amount=31"), 409);
+  t.is(await post(nodes[0], "/transfer?from=ada&to=bob&amount=-1"), 400);
+  t.deepEqual(JSON.parse((await nodes[1].get("/balance?account=ada")).text), { balance: 30 });
+
+  t.regex((await cluster.run("admin.mjs status", "n1")).output, /^n3 +member +rack-n3 .*^ledger\.11 +n\d/ms);
+  const [, shard] = /the account n1 is in shard (\d+)/.exec(nodes[0].output);
+  t.regex((await cluster.run(`admin.mjs log ledger.${shard}`, "n2")).output, /account: 'n1', amount: 10/);
+  t.like(await cluster.run("admin.mjs log", "n1"), { status: 2 });
+  t.like(await cluster.run("remove.mjs n3", "n1"), { status: 0, output: "n3 is removed.\n" });
+});
 
 test("values work as people save them, and a node may listen elsewhere than it advertises", async (t) => {
   const cluster = await Deployment.create(t, ["gossip", "raft"]);

@@ -10,14 +10,23 @@ export interface AppOptions {
   readonly protocols?: readonly string[];
 }
 
-/** What each protocol's file in `files/protocols` does, and which other packages it imports. */
-const catalog: Readonly<Record<string, { readonly does: string; readonly imports?: readonly string[] }>> = {
+/** Describes a file in `files/protocols`. */
+interface Template {
+  readonly does: string;
+  /** The package that documents it. Default: the protocol's name. */
+  readonly from?: string;
+  /** The other packages that it imports, if not every app has them. */
+  readonly imports?: readonly string[];
+}
+
+const catalog: Readonly<Record<string, Template>> = {
   transport: { does: "calls a method on another node" },
   clocks: { does: "orders a call and its answer with vector clocks" },
   crdt: { does: "replicates a set without coordination", imports: ["crdt-sync"] },
   gossip: { does: "finds out which nodes are alive" },
   hashing: { does: "picks the node that owns a key" },
-  commit: { does: "moves money between the nodes' accounts with two-phase commit", imports: ["raft"] },
+  shards: { does: "spreads accounts over replicated shards", from: "stack", imports: ["state-machine"] },
+  commit: { does: "moves money between accounts with two-phase commit" },
   raft: { does: "replicates a counter", imports: ["state-machine"] },
   paxos: { does: "chooses one value, which never changes" },
 };
@@ -45,15 +54,20 @@ export default async function appGenerator(tree: Tree, options: AppOptions): Pro
   const { name } = options;
   checkName(tree, "app", name);
   const protocols = chooseProtocols(options.protocols ?? []);
-  const imports = protocols.flatMap((protocol) => catalog[protocol]!.imports ?? []);
+  const packageOf = (protocol: string): string => catalog[protocol]!.from ?? protocol;
+  const imports = protocols.flatMap((protocol) => [
+    packageOf(protocol),
+    ...(catalog[protocol]!.imports ?? []),
+  ]);
   const root = `apps/${name}`;
   const values = {
     tmpl: "",
     name,
     protocols,
     catalog,
+    packageOf,
     has: (protocol: string): boolean => protocols.includes(protocol),
-    dependencies: [...new Set(["host", "stack", ...protocols, ...imports])].sort(),
+    dependencies: [...new Set(["host", "raft", "stack", ...imports])].sort(),
     folders: packageFolders(),
   };
   generateFiles(tree, join(import.meta.dirname, "files/common"), root, values);

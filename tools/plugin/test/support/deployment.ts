@@ -209,10 +209,15 @@ export class Deployment {
       .split(" ");
   }
 
-  /** Runs the guide's command on the machine `on`. */
   remove(id: string, on: string, changes: Record<string, string> = {}) {
-    const [, ...args] = this.#command(on, /^node .*remove\.mjs/m);
-    return execute(process.execPath, [...args, ...id.split(" ")], { env: changes }).then(
+    return this.run(`admin.mjs remove ${id}`, on, changes);
+  }
+
+  /** Runs a file of the build on the machine `on`, as the guide does. */
+  run(command: string, on: string, changes: Record<string, string> = {}) {
+    const [, ...args] = this.#command(on, /^node .*(?= \S+admin\.mjs)/m);
+    const [file, ...rest] = command.split(" ");
+    return execute(process.execPath, [...args, join(this.app, file), ...rest], { env: changes }).then(
       ({ stdout, stderr }) => ({ status: 0, output: stdout + stderr }),
       ({ code, stdout, stderr }) => ({ status: code, output: stdout + stderr }),
     );
