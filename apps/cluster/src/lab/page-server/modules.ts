@@ -13,6 +13,7 @@ const packages: readonly string[] = [
   "@coterie/crdt-codemirror",
   "@coterie/hashing",
   "@coterie/options",
+  "@coterie/ports",
 ];
 
 const short = (name: string): string => name.replace("@coterie/", "");
