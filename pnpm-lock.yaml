@@ -3548,12 +3548,27 @@ importers:
         specifier: 'catalog:'
         version: 24.2.1(nx@24.2.1(typescript@6.0.3))
     devDependencies:
+      '@coterie/checker':
+        specifier: workspace:*
+        version: link:../../packages/testing/checker
+      '@coterie/commit':
+        specifier: workspace:*
+        version: link:../../packages/protocols/commit
+      '@coterie/hashing':
+        specifier: workspace:*
+        version: link:../../packages/protocols/hashing
       '@coterie/host':
         specifier: workspace:*
         version: link:../../packages/foundation/host
+      '@coterie/log-engine':
+        specifier: workspace:*
+        version: link:../../packages/foundation/log-engine
       '@coterie/node-kit':
         specifier: workspace:*
         version: link:../../packages/foundation/node-kit
+      '@coterie/paxos':
+        specifier: workspace:*
+        version: link:../../packages/protocols/paxos
       '@coterie/raft':
         specifier: workspace:*
         version: link:../../packages/protocols/raft
@@ -3575,6 +3590,9 @@ importers:
       '@coterie/transport':
         specifier: workspace:*
         version: link:../../packages/foundation/transport
+      '@coterie/zab':
+        specifier: workspace:*
+        version: link:../../packages/protocols/zab
 
   tools/release:
     devDependencies:

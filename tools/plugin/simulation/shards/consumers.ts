@@ -1,0 +1,83 @@
+// Consumers of the change feeds. Each stores its position outside the cluster, and continues on one node after another.
+import { type Random, sleep } from "@coterie/host";
+import { pick } from "@coterie/simulation";
+import type { Bank, Cluster, ShardNode } from "./cluster.ts";
+import type { ShardRecord } from "./shard-record.ts";
+
+export class Consumer {
+  /** While set, it takes no further turn. */
+  isPaused = false;
+  readonly #cluster: Cluster;
+  readonly #shard: ShardRecord;
+  readonly #random: Random;
+  /** The last change that it has seen. */
+  #last = "";
+  #position: string | undefined;
+  #isLost = false;
+  /** The process of the present turn. */
+  #node: ShardNode | undefined;
+  /** The changes after which it has lost its position, although the feed had room for all later ones. */
+  readonly #doubtful: string[] = [];
+
+  constructor(cluster: Cluster, shard: ShardRecord, random: Random) {
+    this.#cluster = cluster;
+    this.#shard = shard;
+    this.#random = random;
+  }
+
+  /** Why it has not seen its whole feed, or undefined. */
+  get whyBehind(): string | undefined {
+    const { name, history } = this.#shard;
+    const last = history.at(-1)?.name ?? "";
+    return this.#last === last ? undefined : `a consumer of ${name} is at "${this.#last}", not at "${last}"`;
+  }
+
+  /** Follows the feed on this node for a while, unless it does so elsewhere. */
+  async takeTurn(node: ShardNode, bank: Bank): Promise<void> {
+    if (this.isPaused || (this.#node && this.#cluster.isAlive(this.#node))) return;
+    this.#node = node;
+    const { clock } = node.host;
+    const turn = new AbortController();
+    clock.wake(clock.now() + pick(this.#random, [500, 2_000, 6_000]), () => turn.abort());
+    await this.#follow(node, bank, turn.signal).catch((error: Error) => {
+      if (!this.#cluster.isAlive(node) || error === turn.signal.reason) return;
+      if (error.name === "PositionLostError") this.#onLost();
+      else this.#cluster.stage.violate("unexpected error", `a feed on ${node.host.id}: ${error.stack}`);
+    });
+    await sleep(clock, pick(this.#random, [0, 0, 3_000]));
+    if (this.#node === node) this.#node = undefined;
+  }
+
+  async #follow(node: ShardNode, { ledger }: Bank, signal: AbortSignal): Promise<void> {
+    const { number: shard, name, byName } = this.#shard;
+    if (this.#isLost) {
+      const { answer, position } = await ledger.readAt({ account: shard }, { shard, signal });
+      [this.#last, this.#position, this.#isLost] = [answer, position, false];
+    }
+    for await (const { event, position } of ledger.changes({ shard, after: this.#position, signal })) {
+      if (!this.#cluster.isAlive(node)) return;
+      if (byName.get(event)?.after !== this.#last)
+        this.#cluster.stage.violate("feed", `a consumer of ${name} gets ${event} after "${this.#last}"`);
+      [this.#last, this.#position] = [event, position];
+    }
+  }
+
+  #onLost(): void {
+    const { stage, lowest } = this.#cluster;
+    const behind = this.#shard.history.length - this.#shard.numberOf(this.#last);
+    stage.count(behind > lowest.eventsMax ? "position dropped" : "position lost");
+    if (behind <= lowest.eventsMax) this.#doubtful.push(this.#last);
+    this.#isLost = true;
+  }
+
+  /** Call it after a write, which shows what a recovery has lost. */
+  judge(): void {
+    const { name } = this.#shard;
+    for (const last of this.#doubtful.splice(0))
+      if (this.#shard.contains(last))
+        this.#cluster.stage.violate(
+          "feed",
+          `${name} has reported the position of "${last}" as lost, but has it`,
+        );
+  }
+}
