@@ -69,7 +69,8 @@ export async function commitAll(
     if (outcome.status === "in-doubt") throw undecided(outcome.reason);
     isHeld ||= cause instanceof KeyTaken;
     const isPassing =
-      cause instanceof KeyTaken || cause instanceof TimeoutError || cause instanceof ConflictError;
+      outcome.reason === "conflict" ||
+      [KeyTaken, TimeoutError, ConflictError].some((Kind) => cause instanceof Kind);
     if (isPassing && first.now() + pauseMs < endsAt) await first.pause(pauseMs, signal);
     else if (isPassing || outcome.reason === "timeout")
       throw isHeld ? undecided(cause) : aborted(TimeoutError, cause);
