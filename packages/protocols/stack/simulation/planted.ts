@@ -1,4 +1,5 @@
 import type { PlantedBug } from "@coterie/simulation";
+import { shardBugs } from "./planted-shards.ts";
 
 function bug(name: string, what: string, file: string, find: string, replace: string): PlantedBug {
   const source = new URL(`../src/${file}`, import.meta.url);
@@ -76,4 +77,5 @@ export const planted: readonly PlantedBug[] = [
     "part.failed = { error };",
     "part.failed = { error };\nif (this.hasStarted) this.#context.link.host.fail(error as Error);",
   ),
+  ...shardBugs,
 ];

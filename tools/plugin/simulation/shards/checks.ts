@@ -2,6 +2,7 @@
 import { placeReplicas } from "@coterie/hashing";
 import type { NodeId } from "@coterie/host";
 import { shardsOf } from "@coterie/state-machine/internal";
+import type { Command } from "./accounts.ts";
 import type { Cluster, ShardNode } from "./cluster.ts";
 import type { ShardRecord } from "./shard-record.ts";
 
@@ -74,10 +75,8 @@ export async function checkStatus(
 /** Compares `readLog` with the member's log in memory, and with the changes that the shard has applied. */
 export async function checkLog(cluster: Cluster, node: ShardNode, shard: ShardRecord): Promise<void> {
   const { host, replicas } = node;
-  const { log, stateMachine } = replicas.get(shard.number)!;
-  const records = await Array.fromAsync(
-    cluster.protocol.readLog(host.disk, { group: shard.name, stateMachine }),
-  );
+  const { log } = replicas.get(shard.number)!;
+  const records = await Array.fromAsync(cluster.protocol.readLog<Command>(host.disk, { group: shard.name }));
   const violate = (text: string): void =>
     cluster.stage.violate("readLog", `${shard.name} on ${host.id} ${text}`);
   const own = log.inspect().log;
@@ -90,11 +89,8 @@ export async function checkLog(cluster: Cluster, node: ShardNode, shard: ShardRe
     if (kind === "undecodable") violate(`cannot be decoded at ${index}`);
     const [change] = changes.get(index) ?? [];
     if (change === undefined || kind === "compacted") continue;
-    const command = record.kind === "command" ? record.command : undefined;
-    const isRight =
-      command?.op === "apply"
-        ? (command.command as { id: string }).id === change.id
-        : command?.op === "commit";
+    const entry = record.kind === "service" ? record : undefined;
+    const isRight = entry?.op === "apply" ? entry.commands[0]!.id === change.id : entry?.op === "commit";
     if (!isRight) violate(`has ${JSON.stringify(record)} in the place of ${change.name}`);
   }
 }

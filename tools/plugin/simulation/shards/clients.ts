@@ -126,7 +126,9 @@ export class Clients {
           { key, timeoutMs },
         )
       : ledger.propose(commands[0]!, { key, timeoutMs, ...choiceOf(commands[0]!) })
-    ).catch((thrown: Error) => void (error = thrown));
+    ).catch((thrown: Error): undefined => {
+      error = thrown;
+    });
     this.#open.delete(call);
     if (!cluster.isAlive(node)) return error;
     Object.assign(call, { completedAt: stage.world.now, outcome: outcomeOf(error), result });

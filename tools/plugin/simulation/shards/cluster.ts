@@ -58,7 +58,6 @@ export interface Bank {
 
 interface Replica {
   readonly log: Log;
-  readonly stateMachine: Parameters<Logs["open"]>[1]["stateMachine"];
   /** See `ShardRecord.onToken`. */
   tokenFloor: number;
 }
@@ -214,7 +213,6 @@ export class Cluster {
       const log = await open(name, { ...options, ...snapshotOptions });
       this.#watch(node, folder, shard, {
         log,
-        stateMachine: options.stateMachine,
         tokenFloor: shard.highestToken,
       });
       return log;

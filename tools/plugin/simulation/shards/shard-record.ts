@@ -64,6 +64,8 @@ export class ShardRecord {
   /** Returns whether the committed members have changed. */
   observe({ id, role, members, commitIndex }: LeaderInspection): boolean {
     if (role === "leader") this.leaders.add(id);
+    // After a loss, a follower that catches up passes through the earlier members again.
+    else if (this.members === undefined) return false;
     if (commitIndex === 0 || members.index > commitIndex || members.index <= (this.members?.index ?? -1))
       return false;
     this.members = members;

@@ -1,0 +1,159 @@
+import type { PlantedBug } from "@coterie/simulation";
+
+const machine = "foundation/state-machine/src/service";
+const client = "foundation/log-engine/src/service";
+const stack = "protocols/stack/src";
+const commit = "protocols/commit/src/participants/shards";
+const replication = "foundation/replication/src";
+
+function bug(name: string, what: string, file: string, find: string, replace: string): PlantedBug {
+  const source = new URL(`../../../${file}`, import.meta.url);
+  return { name, what, file: source, find, replace, withinSeeds: 100, suite: "shards" };
+}
+
+/** Bugs in services, their shards and their transactions. */
+export const shardBugs: readonly PlantedBug[] = [
+  bug(
+    "retry-without-session",
+    "sends a command again without its session",
+    `${client}/shard-client.ts`,
+    "body: encoded, once: options.once }",
+    "body: encoded }",
+  ),
+  bug(
+    "doubt-forgotten",
+    "says that a call has had no effect, although an attempt may have arrived",
+    `${client}/route.ts`,
+    "request.kind === Kind.COMMAND && doubts > 0",
+    "false",
+  ),
+  bug(
+    "read-from-any-replica",
+    "answers a read from a replica that may be behind",
+    `${client}/replicas.ts`,
+    "log.read(body.decode(request.body), { timeoutMs })",
+    'log.read(body.decode(request.body), { consistency: "stale" })',
+  ),
+  bug(
+    "refusal-not-stored",
+    "does not store a refusal with its key",
+    `${machine}/service-machine.ts`,
+    "if (refusal) return this.#store(key, refusal);",
+    "if (refusal) return refusal;",
+  ),
+  bug(
+    "key-dropped-early",
+    "drops the oldest key to make room for a new one",
+    `${machine}/keys.ts`,
+    'return stored.size + held.length >= keysMax ? { is: "full" } : undefined;',
+    "if (stored.size >= keysMax) stored.delete(stored.keys().next().value);",
+  ),
+  bug(
+    "limits-of-the-member",
+    "applies each command with the member's own limits",
+    `${client}/replicas.ts`,
+    "const log = await open(serviceMachine(this.#definition, () => endAll(polls)));",
+    `const machine = serviceMachine(this.#definition, () => endAll(polls));
+    const apply = machine.apply.bind(machine);
+    machine.apply = (command, at) => apply({ ...command, limits: this.#limits }, at);
+    const log = await open(machine);`,
+  ),
+  bug(
+    "prepared-key-not-held",
+    "lets another attempt use the key of a prepared transaction",
+    `${machine}/keys.ts`,
+    "if (holder) return",
+    "if (false) return",
+  ),
+  bug(
+    "check-misses-prepared",
+    "runs check without the prepared commands",
+    `${machine}/service-machine.ts`,
+    "check(this.#state.state, command, prepared, this.#at)",
+    "check(this.#state.state, command, [], this.#at)",
+  ),
+  bug(
+    "commit-not-awaited",
+    "resolves commitAll before all shards have applied the transaction",
+    `${commit}/commit-all.ts`,
+    "return awaitApplied(shards, { id, key }, left, endsAt);",
+    "return;",
+  ),
+  bug(
+    "prepared-never-adopted",
+    "leaves a prepared transaction to its own node",
+    `${commit}/shard-participant.ts`,
+    "const adoptAfterMs = 1_000;",
+    "const adoptAfterMs = Infinity;",
+  ),
+  bug(
+    "position-by-number",
+    "judges a position in the feed by its number alone",
+    `${machine}/feed.ts`,
+    "found?.[1] !== term || found[2] !== index",
+    "found === undefined",
+  ),
+  bug(
+    "poll-of-a-replica-behind",
+    "lets a replica that is behind call a position lost",
+    `${client}/replicas.ts`,
+    "await log.read(query, { timeoutMs })",
+    'await log.read(query, { consistency: "stale" })',
+  ),
+  bug(
+    "deleted-before-removal",
+    "deletes a replica as soon as the plan leaves it out",
+    `${stack}/shards/local-replicas.ts`,
+    "(report && !hasLeft(host.id, log.status().membersIndex, report))",
+    "false",
+  ),
+  bug(
+    "deleted-replica-founds",
+    "lets a deleted replica found its shard again",
+    `${stack}/shards/local-replicas.ts`,
+    "if (this.#isFirstVoter(shard)) await noteLeftShard(host, name);",
+    "",
+  ),
+  bug(
+    "move-without-confirmed-roster",
+    "moves a replica by a roster that no majority has confirmed",
+    `${stack}/shards/rebalancer.ts`,
+    "await roster.confirm({ signal }).catch(() => undefined)",
+    "new Set(roster.peers())",
+  ),
+  bug(
+    "removal-without-drain",
+    "ends a removal while a shard lists the node",
+    `${stack}/membership.ts`,
+    "await set.drain(id, wait);",
+    ";",
+  ),
+  bug(
+    "join-without-votes",
+    "lets an emptied folder join before it has its votes in the shards",
+    `${stack}/parts.ts`,
+    "part.onJoin.unshift((_, wait) => set.join(wait));",
+    "",
+  ),
+  bug(
+    "other-count-accepted",
+    "opens shards with another count than they have begun with",
+    `${stack}/parts.ts`,
+    "this.#checkCount(name, options.count);",
+    "",
+  ),
+  bug(
+    "tokens-fall-after-restore",
+    "skips no terms when all nodes return to a backup",
+    `${replication}/core/folders/adoption.ts`,
+    "random.between(2 ** 14, 2 ** 15)",
+    "1",
+  ),
+  bug(
+    "silent-member-shown-as-voter",
+    "shows a silent member as its leader has last heard it",
+    `${stack}/status/status.ts`,
+    'if (own === undefined) return { id, state: "unknown" };',
+    'if (own === undefined) return { id, state: seen?.answers ? "voter" : "unknown" };',
+  ),
+];
