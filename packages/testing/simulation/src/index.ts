@@ -28,7 +28,7 @@ export { type Report, type SimulateOptions, simulate } from "./simulate.ts";
 export { faultAtEveryStep, type StepCounts } from "./steps/every-step.ts";
 export { outsideStep, outsideSteps } from "./steps/outside.ts";
 export type { CallOutcome, Scene, StepFault, SteppedOperation, Trial } from "./steps/trial.ts";
-export type { Invariant, Operation, Script, Stage, Suite, Workload } from "./suite.ts";
+export type { Invariant, MemberChanges, Operation, Script, Stage, Suite, Workload } from "./suite.ts";
 export type { Globals } from "./time/ambient.ts";
 export { type Delay, pick, shuffle } from "./time/chance.ts";
 export { watchTimers } from "./watch-timers.ts";

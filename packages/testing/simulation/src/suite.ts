@@ -63,6 +63,16 @@ export interface Invariant<Node> {
   readonly check: (node: Node, id: NodeId, except?: (name: string) => void) => string | undefined;
 }
 
+/** How nodes join and leave. Each function is called on another member, and is repeated until it succeeds. */
+export interface MemberChanges<Node> {
+  /** How many nodes begin as members. `node` gets only these as its `nodes`. The others start when they are added. Default: 3. */
+  readonly first?: number;
+  /** Resolves once the node `id`, which has been started, is a member. */
+  add(member: Node, id: NodeId, wait: Wait): unknown;
+  /** Resolves once the others can do without the node `id`. It then stops for good. */
+  remove(member: Node, id: NodeId, wait: Wait): unknown;
+}
+
 /** Describes a protocol to the simulator: how a node starts, which calls clients make, and what must hold. */
 export interface Suite<Node, Call = unknown> {
   readonly name: string;
@@ -76,6 +86,8 @@ export interface Suite<Node, Call = unknown> {
    */
   // biome-ignore lint/suspicious/noExplicitAny: a suite can be spread into one with another type of nodes.
   readonly nextRelease?: (host: Host, nodes: readonly NodeId[], settings: Settings) => any;
+  /** If defined, each plan adds or removes up to four nodes, one at a time. All members then become healthy at the end. */
+  readonly members?: MemberChanges<Node>;
   /** Settings that differ between runs. Each seed draws a value for every setting. Shrinking a plan tries the first value. */
   readonly settings?: Readonly<Record<string, readonly Settings[string][]>>;
   readonly workload: Workload<Node, Call>;

@@ -6,6 +6,7 @@ import "./interrupt.cases.ts";
 import "./plan/judged.cases.ts";
 import "./network/links.cases.ts";
 import "./world/machines.cases.ts";
+import "./plan/members.cases.ts";
 import "./network/network.cases.ts";
 import "./world/nodes.cases.ts";
 import "./parts.model.cases.ts";

@@ -40,8 +40,13 @@ export class Clients<Node, Call> {
     this.#timeoutMs = timeoutMs;
   }
 
-  plan(step: Extract<Step<Call>, { do: "call" }>, salt: number): void {
-    this.#world.at(step.atMs, () => this.call(step.client, step.node, step.call), salt);
+  /** `nodeOf` chooses the node once the call is due. */
+  plan(
+    step: Extract<Step<Call>, { do: "call" }>,
+    salt: number,
+    nodeOf: () => NodeId = () => step.node,
+  ): void {
+    this.#world.at(step.atMs, () => this.call(step.client, nodeOf(), step.call), salt);
   }
 
   /** Makes a call now, or once the client's earlier calls have ended. */

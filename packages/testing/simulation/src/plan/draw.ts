@@ -8,6 +8,7 @@ import { happens, pick, shuffle } from "../time/chance.ts";
 import { namesOf } from "../world/world.ts";
 import { drawCut } from "./cuts.ts";
 import { drawDeployments } from "./deployments.ts";
+import { drawMemberChanges, firstMembers } from "./members.ts";
 import { type Fault, type FaultKind, faultKinds, type Plan, type Settings, type Step } from "./plan.ts";
 
 /** Kinds that only occur in suites that name them. */
@@ -30,6 +31,9 @@ export function drawPlan<Node, Call>(suite: Suite<Node, Call>, seed: number): Pl
     ...drawCalls(suite, nodes, durationMs, random.fork("calls")),
     ...drawFaults(mix, nodes, suite, random.fork("faults")),
     ...(suite.nextRelease ? drawDeployments(nodes, durationMs, random.fork("deployments")) : []),
+    ...(suite.members
+      ? drawMemberChanges(firstMembers(suite.members, nodes), nodes, durationMs, random.fork("members"))
+      : []),
   ].sort((a, b) => a.atMs - b.atMs);
   return {
     format: "coterie-plan/1",

@@ -52,7 +52,12 @@ export type Step<Call = unknown> =
       readonly node: NodeId;
       readonly call: Call;
     })
+  | MemberChange
   | Fault;
+
+/** It begins once all earlier changes have succeeded. See `Suite.members`. */
+export type MemberChange = At &
+  ({ readonly do: "add"; readonly node: NodeId } | { readonly do: "remove"; readonly node: NodeId });
 
 /** A fault that the nemesis injects. */
 export type Fault = Aimed &
@@ -167,6 +172,10 @@ function inWords(step: Step): string {
   switch (step.do) {
     case "call":
       return `client ${step.client} calls ${step.node}: ${JSON.stringify(step.call)}`;
+    case "add":
+      return `${step.node} is added`;
+    case "remove":
+      return `${step.node} is removed`;
     case "crash":
       if (step.release)
         return `${step.node} is ${step.release === 1 ? "rolled back" : "upgraded"} to release ${step.release}; it is down${lasting}`;

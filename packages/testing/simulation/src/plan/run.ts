@@ -10,6 +10,7 @@ import { type NodeFailure, namesOf, World, type WorldOptions } from "../world/wo
 import { type Answers, countAnswers, findSilent } from "./answers.ts";
 import { Clients } from "./clients.ts";
 import { type CountedException, Exceptions } from "./exceptions.ts";
+import { Members } from "./members.ts";
 import { Nemesis } from "./nemesis.ts";
 import type { Overlap } from "./overlap.ts";
 import type { Plan } from "./plan.ts";
@@ -102,6 +103,7 @@ class Run<Node, Call> {
   readonly #invariants: readonly Invariant<Node>[];
   readonly #nemesis: Nemesis;
   readonly #clients: Clients<Node, Call>;
+  readonly #members: Members<Node> | undefined;
   readonly #eventsMax: number;
   readonly #script: Script<Node, Call> | undefined;
   readonly #exceptions: Exceptions;
@@ -120,12 +122,23 @@ class Run<Node, Call> {
     this.#exceptions = new Exceptions(suite.exceptions);
     this.#script = suite.script?.(plan);
     const { describe = suite.describe } = options;
+    const timeoutMs = suite.callTimeoutMs ?? callTimeoutMs;
+    const members =
+      suite.members &&
+      new Members(suite.members, namesOf(plan.nodes), timeoutMs, (kind) => this.#nemesis.count(kind));
+    this.#members = members;
+    // A fault may start the machine of a node that is no member. Its start then never ends.
+    const startWith =
+      (start: Suite<Node>["node"]): WorldOptions<Node>["start"] =>
+      (host, nodes) =>
+        members?.ids.has(host.id) === false
+          ? new Promise<never>(() => {})
+          : start.call(suite, host, members?.first ?? nodes, plan.settings ?? {});
     this.#world = new World<Node>({
       seed: plan.seed,
       nodes: [...namesOf(plan.nodes), ...(this.#script?.machines ?? [])],
-      start: (host, nodes) => suite.node(host, nodes, plan.settings ?? {}),
-      nextRelease:
-        suite.nextRelease && ((host, nodes) => suite.nextRelease!(host, nodes, plan.settings ?? {})),
+      start: startWith(suite.node),
+      nextRelease: suite.nextRelease && startWith(suite.nextRelease),
       network: linkModels(plan),
       disk: plan.disk,
       hints: plan.hints,
@@ -143,11 +156,13 @@ class Run<Node, Call> {
       suite.isChief && ((node) => suite.isChief!(node as Node)),
       suite.hasCaughtUp && ((node) => suite.hasCaughtUp!(node as Node)),
     );
-    this.#clients = new Clients(this.#world, suite.workload, suite.callTimeoutMs ?? callTimeoutMs);
+    this.#clients = new Clients(this.#world, suite.workload, timeoutMs);
     for (const step of plan.steps) {
       const salt = hashText(JSON.stringify(step));
-      if (step.do !== "call") this.#nemesis.plan(step, salt);
-      else if (!this.#script) this.#clients.plan(step, salt);
+      if (step.do === "add" || step.do === "remove") members?.plan(this.#world, step, salt);
+      else if (step.do !== "call") this.#nemesis.plan(step, salt);
+      else if (!this.#script)
+        this.#clients.plan(step, salt, members && (() => members.standIn(step.node, step.client)));
     }
   }
 
@@ -261,14 +276,18 @@ class Run<Node, Call> {
     const { livenessMs } = this.#plan;
     if (livenessMs === 0) return this.#skipProgress("no-second-phase");
     const { heals, healsLostDisks } = this.#suite;
-    const core = this.#nemesis.drawCore(
+    const members = this.#members;
+    const healthy = this.#nemesis.drawCore(
       world.random.fork("core"),
-      heals === "all",
+      heals === "all" || members !== undefined,
       (lost) => healsLostDisks?.(lost, world.ids) ?? false,
     );
-    if (core === undefined) return this.#skipProgress("lost-disks");
-    this.#nemesis.heal(core);
+    if (healthy === undefined) return this.#skipProgress("lost-disks");
+    this.#nemesis.heal(healthy);
     this.#healedAt = world.now;
+    if (members?.unfinished) await this.#until(() => stop() || !members.unfinished);
+    if (members?.unfinished) return this.#violate("no progress", members.unfinished);
+    const core = healthy.filter((id) => members?.ids.has(id) ?? true);
     const draws = world.random.fork("probes");
     const { workload } = this.#suite;
     const probe = (index: number): Call =>
@@ -280,7 +299,8 @@ class Run<Node, Call> {
     const isNew =
       !this.#clients.succeeded(probeClient) &&
       `${this.#clients.lastErrorOf(probeClient)}`.includes(firstStartText);
-    const all = isNew && core.length < world.ids.length && this.#nemesis.drawCore(draws, true, () => false);
+    const all =
+      isNew && healthy.length < world.ids.length && this.#nemesis.drawCore(draws, true, () => false);
     if (all) {
       this.#exceptions.count("first-start");
       this.#nemesis.heal(all);
