@@ -3,3 +3,4 @@ import "./package.cases.ts";
 import "./stack-suite.cases.ts";
 import "./stack-folders.cases.ts";
 import "./stack-groups.cases.ts";
+import "./shards-suite.cases.ts";

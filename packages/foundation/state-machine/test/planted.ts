@@ -48,4 +48,20 @@ export const planted = [
     replace: "Promise.resolve()",
     test: "test/on-disk.cases.ts",
   },
+  {
+    name: "plain-snapshot-accepted",
+    what: "lets a service restore the snapshot of a plain group",
+    file: "src/simple/simple.ts",
+    find: "if (serviceMark in state !== serviceMark in initial)",
+    replace: "if (false)",
+    test: "test/quick.test.ts",
+  },
+  {
+    name: "plain-command-accepted",
+    what: "lets a service decode the command of a plain group",
+    file: "src/service/service-machine.ts",
+    find: "if (!isServiceCommand(bytes)) throw otherKind(false);",
+    replace: "if (!isServiceCommand(bytes)) return values<ServiceCommand>().decode(bytes);",
+    test: "test/quick.test.ts",
+  },
 ];

@@ -54,8 +54,8 @@ export const shardBugs: readonly PlantedBug[] = [
     `${client}/replicas.ts`,
     "const log = await open(serviceMachine(this.#definition, () => endAll(polls)));",
     `const machine = serviceMachine(this.#definition, () => endAll(polls));
-    const apply = machine.apply.bind(machine);
-    machine.apply = (command, at) => apply({ ...command, limits: this.#limits }, at);
+    const { apply } = machine.definition;
+    machine.definition.apply = (state, command, at) => apply(state, { ...command, limits: this.#limits }, at);
     const log = await open(machine);`,
   ),
   bug(
@@ -113,13 +113,6 @@ export const shardBugs: readonly PlantedBug[] = [
     `${stack}/shards/local-replicas.ts`,
     "if (this.#isFirstVoter(shard)) await noteLeftShard(host, name);",
     "",
-  ),
-  bug(
-    "move-without-confirmed-roster",
-    "moves a replica by a roster that no majority has confirmed",
-    `${stack}/shards/rebalancer.ts`,
-    "await roster.confirm({ signal }).catch(() => undefined)",
-    "new Set(roster.peers())",
   ),
   bug(
     "removal-without-drain",

@@ -2,7 +2,7 @@
 import { checkLinearizable, illegal, type Model, type Operation as Step } from "@coterie/checker";
 import { commitAll } from "@coterie/commit";
 import type { Random } from "@coterie/host";
-import { type Operation, pick } from "@coterie/simulation";
+import { type Operation, pick, shuffle } from "@coterie/simulation";
 import { accountCount, type Command } from "./accounts.ts";
 import type { Bank, Cluster, ShardNode } from "./cluster.ts";
 import type { Change, ShardRecord } from "./shard-record.ts";
@@ -68,10 +68,19 @@ export class Clients {
   call(node: ShardNode, bank: Bank): void {
     const random = this.#random;
     const timeoutMs = pick(random, [30, 400, 3_000, 3_000, 8_000]);
-    const kind = pick(random, ["read", "change", "change", "transfer", "repeat", "repeat", "reuse"] as const);
+    const kind = pick(random, [
+      "read",
+      "read",
+      "change",
+      "change",
+      "transfer",
+      "repeat",
+      "repeat",
+      "reuse",
+    ] as const);
     const earlier = this.#orders.filter(({ key }) => key).at(-random.between(1, pick(random, [2, 12])));
     const account = random.between(0, accountCount - 1);
-    if (kind === "read") void this.read(node, bank, account, timeoutMs);
+    if (kind === "read") void this.#read(node, bank, account, timeoutMs);
     else if (kind === "repeat" && earlier) void this.#send(node, bank, earlier, timeoutMs);
     else if (kind === "reuse" && earlier && random.float() < 0.3)
       void this.#send(node, bank, this.#order(earlier.commands, earlier.key), timeoutMs);
@@ -90,6 +99,17 @@ export class Clients {
     const legs = this.#cluster.shards.map(({ number }) => ({ account: number, amount: 1 }));
     const error = await this.#send(node, bank, this.#order(legs, undefined), 5_000);
     if (error) throw error;
+  }
+
+  /** Adds funds to all accounts, and then repeats some orders with keys. Without its key, each would now succeed. */
+  async repeatKeys(node: ShardNode, bank: Bank): Promise<void> {
+    const keyed = shuffle(
+      this.#random,
+      this.#orders.filter(({ key }) => key),
+    ).slice(0, 12);
+    const credits = Array.from({ length: accountCount }, (_, account) => ({ account, amount: 20 }));
+    await this.#send(node, bank, this.#order(credits, undefined), 5_000);
+    await Promise.all(keyed.map((order) => this.#send(node, bank, order, 5_000)));
   }
 
   #order(legs: readonly Omit<Command, "id">[], key: string | undefined): Order {
@@ -142,13 +162,28 @@ export class Clients {
       stage.violate("unexpected error", `${id} on ${node.host.id}: ${error.stack}`);
     if (typeof result === "string" && !result.startsWith(`${id}:`))
       stage.violate("wrong result", `${id} has got the result of ${result}`);
-    // A committed transfer must be visible at once.
-    if (!error && commands.length > 1)
-      for (const { account } of commands) void this.read(node, bank, account);
+    if (!error && commands.length > 1) this.#checkVisible(order);
+    // Another node reads at once, because a replica that is behind soon catches up.
+    const { account } = commands.at(-1)!;
+    if (!error && this.#random.float() < 0.5)
+      stage.world.on(pick(this.#random, cluster.ids), (other) => {
+        if (other.bank) void this.#read(other, other.bank, account, 3_000);
+      });
     return error;
   }
 
-  async read(node: ShardNode, { ledger }: Bank, account: number, timeoutMs = 3_000): Promise<void> {
+  #checkVisible({ id, commands }: Order): void {
+    for (const command of commands) {
+      const { name, byName } = this.#cluster.recordOf(command);
+      if (!byName.values().some((change) => change.id === id))
+        this.#cluster.stage.violate(
+          "not visible",
+          `commitAll of ${id} has resolved before ${name} has applied it`,
+        );
+    }
+  }
+
+  async #read(node: ShardNode, { ledger }: Bank, account: number, timeoutMs: number): Promise<void> {
     const { world } = this.#cluster.stage;
     const shard = this.#cluster.recordOf({ account });
     const [invokedAt, end] = [world.now, this.#report("read")];
@@ -192,8 +227,8 @@ export class Clients {
     if (stage.stop()) return;
     const { verdict, violation } = checkLinearizable(steps, numbering);
     if (verdict === "linearizable") return;
-    const blocked = violation?.blocked.map((at) => JSON.stringify(steps[at as never as number] ?? at));
-    stage.violate("not linearizable", `${shards[Number(violation?.part)]?.name} is ${verdict}: ${blocked}`);
+    const blocked = JSON.stringify(steps[violation?.blocked ?? -1]);
+    stage.violate("not linearizable", `${shards[Number(violation?.part)]?.name} is ${verdict} at ${blocked}`);
   }
 
   /** Returns a function that finds the changes of a command in the present histories. */

@@ -13,6 +13,8 @@ export class Consumer {
   /** The last change that it has seen. */
   #last = "";
   #position: string | undefined;
+  /** The position of each change that it has seen. */
+  readonly #seen: Map<string, string> = new Map();
   #isLost = false;
   /** The process of the present turn. */
   #node: ShardNode | undefined;
@@ -59,7 +61,17 @@ export class Consumer {
       if (byName.get(event)?.after !== this.#last)
         this.#cluster.stage.violate("feed", `a consumer of ${name} gets ${event} after "${this.#last}"`);
       [this.#last, this.#position] = [event, position];
+      this.#seen.set(event, position);
     }
+  }
+
+  /** Returns a consumer that has stopped at the first lost change. The shard has probably given its number to another one. */
+  atLostChange(): Consumer[] {
+    const lost = this.#seen.entries().find(([name]) => !this.#shard.contains(name));
+    if (lost === undefined) return [];
+    const late = new Consumer(this.#cluster, this.#shard, this.#random);
+    [late.#last, late.#position] = lost;
+    return [late];
   }
 
   #onLost(): void {

@@ -164,6 +164,7 @@ export class Operator {
   }
 
   async remove(random: Random): Promise<void> {
+    if (this.#cluster.ids.length <= 3) await this.add(random);
     const { ids, machines, stage } = this.#cluster;
     const id = pick(random, ids);
     if (ids.length > 3 && (await this.#mayChange())) {

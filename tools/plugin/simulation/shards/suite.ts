@@ -99,7 +99,7 @@ class Run {
   readonly #random: Random;
   readonly #operator: Operator;
   readonly #clients: Clients;
-  readonly #consumers: readonly Consumer[];
+  readonly #consumers: Consumer[];
   #hasLoad = true;
 
   constructor(cluster: Cluster, plan: Plan<Step>, history: Operation<unknown>[]) {
@@ -183,12 +183,13 @@ class Run {
     if (!(await this.#demand(whyNotWhole))) return false;
     cluster.leads = true;
     for (const id of cluster.ids) world.on(id, (node) => cluster.lead(node, node.bank!.ledger));
-    const isSettled =
-      (await this.#demand(probe)) &&
-      (await this.#demand(() => this.#whyOpen())) &&
-      (await this.#demand(
-        () => whyNotOneRun(cluster) ?? this.#consumers.find((one) => one.whyBehind)?.whyBehind,
-      ));
+    if (!(await this.#demand(probe))) return false;
+    await operator.ask(pick(this.#random, cluster.ids), (node) => this.#clients.repeatKeys(node, node.bank));
+    this.#consumers.push(...this.#consumers.flatMap((one) => one.atLostChange()));
+    const whyBehind = (): string | undefined => this.#consumers.find((one) => one.whyBehind)?.whyBehind;
+    const isSettled = await this.#demand(
+      async () => (await this.#whyOpen()) ?? whyNotOneRun(cluster) ?? whyBehind(),
+    );
     if (isSettled) for (const consumer of this.#consumers) consumer.judge();
     return isSettled && !cluster.stage.stop();
   }

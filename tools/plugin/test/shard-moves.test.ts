@@ -1,0 +1,50 @@
+import { createRaftGroups } from "@coterie/raft";
+import { simulatedAddress, World } from "@coterie/simulation";
+import { createStack } from "@coterie/stack";
+import { stateMachine } from "@coterie/state-machine";
+import { createRpc } from "@coterie/transport";
+import test from "ava";
+
+const founders = ["n1", "n2", "n3"];
+const counting = stateMachine({ initial: { count: 0 }, apply: (state, _: null) => ++state.count });
+
+// Random faults cut a leader off from its roster and from its shard together. Here, only the roster's calls fail.
+test("shards: a leader moves no replica until a majority has confirmed its roster", async (t) => {
+  let isBlocked = false;
+  using world = new World({
+    seed: 1,
+    nodes: 4,
+    async start(host, nodes) {
+      const isFounder = founders.includes(host.id);
+      if (!isFounder && !isBlocked) return new Promise<never>(() => {});
+      const rpc = createRpc(host);
+      const call = rpc.call.bind(rpc);
+      rpc.call = (to, method, ...rest) =>
+        isBlocked && isFounder && method.name === "app/Roster"
+          ? Promise.reject(new Error("blocked"))
+          : call(to, method, ...rest);
+      const log = () => createRaftGroups(host, { journalSegmentBytes: 32_768, commandBytesMax: 4_096 });
+      return createStack(host, {
+        name: "app",
+        rpc,
+        addresses: Object.fromEntries((isFounder ? founders : nodes).map((id) => [id, simulatedAddress(id)])),
+        founds: isFounder,
+        parts: { counts: (part) => part.shards("counts", { stateMachine: counting, log, replicas: 4 }) },
+      });
+    },
+  });
+  const members = async (): Promise<string> => {
+    await world.runFor(8_000);
+    const { groups } = await world.call("n1", (stack) => stack.status());
+    return groups[0]!.members.map(({ id }) => id).join();
+  };
+  for (const id of founders) await world.call(id, (stack) => stack.waitFor("counts"));
+  isBlocked = true;
+  world.crash("n4");
+  world.start("n4");
+  await world.call("n4", (stack) => stack.join());
+  t.is(await world.call("n1", ({ roster }) => roster.stateOf("n4")), "member");
+  t.is(await members(), "n1,n2,n3");
+  isBlocked = false;
+  t.is(await members(), "n1,n2,n3,n4");
+});
