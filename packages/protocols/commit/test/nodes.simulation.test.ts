@@ -12,6 +12,7 @@ import "./node/missing-records.simulation.cases.ts";
 import "./node/remote-work.simulation.cases.ts";
 import "./paxos-commit/non-blocking.simulation.cases.ts";
 import "./node/operations-faults.simulation.cases.ts";
+import "./replicated/cut-off.simulation.cases.ts";
 import "./replicated/groups.simulation.cases.ts";
 import "./replicated/replicated.simulation.cases.ts";
 import "./replicated/restart.simulation.cases.ts";

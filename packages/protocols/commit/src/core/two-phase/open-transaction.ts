@@ -40,7 +40,10 @@ export interface OpenTransaction {
   resolveEarly: boolean;
   /** Paxos Commit: when to stop waiting for votes. */
   terminateAt: number;
-  /** While `committing`: when other nodes may finish this node's own branches. After a restart, they need not wait. */
+  /**
+   * While `committing`: when other nodes may finish this node's own branches. After a restart, they need not wait. While `proposing`
+   * to a replicated log: when they may ask that log themselves.
+   */
   takeoverAt: number;
   /** The outcome to report if the acceptors abort the transaction. */
   refusal: Extract<Ending, { status: "aborted" }> | undefined;
