@@ -9,7 +9,7 @@ const founders = ["n1", "n2", "n3"];
 const counting = stateMachine({ initial: { count: 0 }, apply: (state, _: null) => ++state.count });
 
 // Random faults cut a leader off from its roster and from its shard together. Here, only the roster's calls fail.
-test("shards: a leader moves no replica until a majority has confirmed its roster", async (t) => {
+test("shards: a leader moves no replica until a majority has confirmed its roster, and a removal waits for that", async (t) => {
   let isBlocked = false;
   using world = new World({
     seed: 1,
@@ -45,6 +45,9 @@ test("shards: a leader moves no replica until a majority has confirmed its roste
   await world.call("n4", (stack) => stack.join());
   t.is(await world.call("n1", ({ roster }) => roster.stateOf("n4")), "member");
   t.is(await members(), "n1,n2,n3");
+  const remove = (): Promise<void> => world.call("n4", (stack) => stack.remove("n3", { timeoutMs: 2_000 }));
+  await t.throwsAsync(remove(), { message: /still moving from n3/ });
   isBlocked = false;
-  t.is(await members(), "n1,n2,n3,n4");
+  t.is(await members(), "n1,n2,n4");
+  await t.notThrowsAsync(remove());
 });

@@ -112,4 +112,20 @@ export const planted = [
     replace: "whenDurable: [],\n    });\n    this.forced(name, transaction);",
     test: "test/quick.test.ts",
   },
+  {
+    name: "commit-not-awaited",
+    what: "resolves commitAll before all shards have applied the transaction",
+    file: "src/participants/shards/commit-all.ts",
+    find: "return awaitApplied(shards, { id, key }, left, endsAt);",
+    replace: "return;",
+    test: "test/replicated/cut-off.simulation.cases.ts",
+  },
+  {
+    name: "waits-for-a-lost-log",
+    what: "tells participants to wait for as long as the log of decisions does not answer",
+    file: "src/core/two-phase/coordinator-core.ts",
+    find: '=== "replicas" && now >= open.takeoverAt',
+    replace: '=== "replicas" && false',
+    test: "test/replicated/cut-off.simulation.cases.ts",
+  },
 ] as const;

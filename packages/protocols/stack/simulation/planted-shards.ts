@@ -73,13 +73,6 @@ export const shardBugs: readonly PlantedBug[] = [
     "check(this.#state.state, command, [], this.#at)",
   ),
   bug(
-    "commit-not-awaited",
-    "resolves commitAll before all shards have applied the transaction",
-    `${commit}/commit-all.ts`,
-    "return awaitApplied(shards, { id, key }, left, endsAt);",
-    "return;",
-  ),
-  bug(
     "prepared-never-adopted",
     "leaves a prepared transaction to its own node",
     `${commit}/shard-participant.ts`,
@@ -113,13 +106,6 @@ export const shardBugs: readonly PlantedBug[] = [
     `${stack}/shards/local-replicas.ts`,
     "if (this.#isFirstVoter(shard)) await noteLeftShard(host, name);",
     "",
-  ),
-  bug(
-    "removal-without-drain",
-    "ends a removal while a shard lists the node",
-    `${stack}/membership.ts`,
-    "await set.drain(id, wait);",
-    ";",
   ),
   bug(
     "join-without-votes",

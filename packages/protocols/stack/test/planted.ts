@@ -8,4 +8,12 @@ export const planted = [
     replace: "new Set(roster.peers())",
     test: "../../../tools/plugin/test/shard-moves.test.ts",
   },
+  {
+    name: "removal-without-drain",
+    what: "ends a removal while a shard lists the node",
+    file: "src/membership.ts",
+    find: "await set.drain(id, wait);",
+    replace: ";",
+    test: "../../../tools/plugin/test/shard-moves.test.ts",
+  },
 ];

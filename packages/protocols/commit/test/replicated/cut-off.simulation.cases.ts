@@ -11,8 +11,9 @@ const counting = stateMachine({
   query: (state, _: null) => state.count,
 });
 
-test("replicated: a coordinator that cannot reach the log of decisions does not hold a transaction for ever", async (t) => {
-  using world = new World({
+/** Three nodes, of which n1 has committed one transaction. */
+async function begin(onDecision: () => void = () => {}): Promise<World<(key: string) => Promise<void>>> {
+  const world = new World({
     seed: 1,
     nodes: 3,
     async start(host, voters) {
@@ -27,18 +28,41 @@ test("replicated: a coordinator that cannot reach the log of decisions does not 
         participants: participantsOf(group),
         termination: "replicated",
         voters: [],
-        log: (_, options) => createRaft(host, { ...options, ...small, voters }),
+        async log(_, options) {
+          const log = await createRaft(host, { ...options, ...small, voters });
+          log.on("applied", () => onDecision());
+          return log;
+        },
       });
       return (key: string) => commitAll(coordinator, [group.stage(null)], { key, timeoutMs: 5_000 });
     },
   });
   await world.runFor(3_000);
   await world.call("n1", (commit) => commit("first"));
-  world.onStep(({ node, text }) => (node === "n1" && text.includes("raft/commit-decisions") ? "fails" : 0));
+  return world;
+}
+
+test("replicated: a coordinator that cannot reach the log of decisions does not hold a transaction for ever", async (t) => {
+  using world = await begin();
+  world.onStep(({ node, text }) =>
+    node === "n1" && text.startsWith("send raft/commit-decisions") ? "fails" : 0,
+  );
   await t.throwsAsync(
     world.call("n1", (commit) => commit("second")),
     { message: /may still commit/ },
   );
   await world.runFor(20_000);
   await t.notThrowsAsync(world.call("n2", (commit) => commit("second")));
+});
+
+test("replicated: commitAll does not resolve while a shard has not applied its transaction", async (t) => {
+  let isDecided = false;
+  using world = await begin(() => (isDecided = true));
+  await world.runFor(1_000);
+  isDecided = false;
+  world.onStep(({ text }) => (isDecided && text.startsWith("send raft/counts") ? "fails" : 0));
+  await t.throwsAsync(
+    world.call("n1", (commit) => commit("second")),
+    { message: /has committed, but not all shards have applied it/ },
+  );
 });
