@@ -51,3 +51,42 @@ test("shards: a leader moves no replica until a majority has confirmed its roste
   t.is(await members(), "n1,n2,n4");
   await t.notThrowsAsync(remove());
 });
+
+test("shards: they begin although a first voter that the plan does not want has lost its folder", async (t) => {
+  let count = 8;
+  using world = new World({
+    seed: 1,
+    nodes: 4,
+    start: (host, nodes) =>
+      createStack(host, {
+        name: "app",
+        rpc: createRpc(host),
+        addresses: Object.fromEntries(nodes.map((id) => [id, simulatedAddress(id)])),
+        founds: true,
+        parts: {
+          counts: (part) =>
+            part.shards("counts", {
+              stateMachine: counting,
+              log: createRaftGroups,
+              count: host.id === "n4" ? count : 4,
+              shardKey: () => "",
+              replicas: 1,
+            }),
+        },
+      }),
+  });
+  await t.throwsAsync(
+    world.call("n4", (stack) => stack.waitFor("counts")),
+    { message: /count: 4/ },
+  );
+  world.crash("n4");
+  world.wipe("n4");
+  count = 4;
+  world.start("n4");
+  await world.call("n4", (stack) => stack.join({ timeoutMs: Infinity }));
+  const counts = world.node("n1").parts.counts;
+  const results = await world.call("n1", () =>
+    Promise.all([0, 1, 2, 3].map((shard) => counts.propose(null, { shard }))),
+  );
+  t.deepEqual(results, [1, 1, 1, 1]);
+});
