@@ -116,7 +116,7 @@ export interface FollowerSummary {
 
 /** What `whileLeader` passes to its work. */
 export interface Leadership {
-  /** The term, as a fencing token: later leaders of this group have higher ones. It needs 64 bits. */
+  /** The term, as a fencing token: later leaders of this group have higher ones. It can exceed 32 bits. */
   readonly token: number;
   /** Aborts when this member stops leading or closes, when the work is disposed of, and after this run has failed. */
   readonly signal: AbortSignal;

@@ -3,7 +3,6 @@ export type {
   Change,
   ChangeOptions,
   ChangesOptions,
-  ClientOf,
   ConnectedGroup,
   Entry,
   FollowerSummary,

@@ -235,7 +235,9 @@ export class KeyReusedError extends Error {
   override readonly name = "KeyReusedError";
   readonly mayCommit = false;
   constructor(key: string) {
-    super(`The key ${JSON.stringify(key)} belongs to a different command. Give each command its own key.`);
+    super(
+      `The key ${JSON.stringify(key)} belongs to a different command, which may have taken effect. Repeat a command unchanged, and give a new command a new key.`,
+    );
   }
 
   static readonly shared?: unknown = /* @__PURE__ */ shareClass(

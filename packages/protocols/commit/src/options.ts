@@ -1,5 +1,6 @@
 import { type Chosen, chooseOptions, OptionError, type OptionTable } from "@coterie/options";
 import { isNodeId, type NodeId, type Wait } from "@coterie/ports";
+import { shardsKey } from "@coterie/state-machine/internal";
 import type { Termination } from "./core/commit-core.ts";
 import type { DecisionCommand, DecisionCounts } from "./core/replicated/decision-machine.ts";
 import type { Participant } from "./participants/participant.ts";
@@ -100,6 +101,10 @@ export function chooseCoordinatorOptions(options: CoordinatorOptions): Chosen<Co
   )
     throw new OptionError(
       'Decisions in a replicated log need termination: "replicated", voters on all nodes, and log (such as createRaft) on the voters.',
+    );
+  if (chosen.participants.some((participant) => shardsKey in Object(participant)))
+    throw new OptionError(
+      "participants contains a service. List its shards with ...participantsOf(service).",
     );
   if (chosen.participants.some((participant) => participant instanceof Promise))
     throw new OptionError(

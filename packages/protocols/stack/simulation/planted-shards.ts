@@ -17,8 +17,8 @@ export const shardBugs: readonly PlantedBug[] = [
     "retry-without-session",
     "sends a command again without its session",
     `${client}/shard-client.ts`,
-    "body: encoded, once: options.once }",
-    "body: encoded }",
+    "once: options.once,",
+    "",
   ),
   bug(
     "doubt-forgotten",
@@ -38,8 +38,8 @@ export const shardBugs: readonly PlantedBug[] = [
     "refusal-not-stored",
     "does not store a refusal with its key",
     `${machine}/service-machine.ts`,
-    "if (refusal) return this.#store(key, refusal);",
-    "if (refusal) return refusal;",
+    'return this.#store(key, { is: "refused", reason });',
+    'return { is: "refused", reason };',
   ),
   bug(
     "key-dropped-early",
@@ -97,7 +97,7 @@ export const shardBugs: readonly PlantedBug[] = [
     "deleted-before-removal",
     "deletes a replica as soon as the plan leaves it out",
     `${stack}/shards/local-replicas.ts`,
-    "(report && !hasLeft(host.id, log.status().membersIndex, report))",
+    "(report && !showsRemoval(report, log))",
     "false",
   ),
   bug(

@@ -261,6 +261,9 @@ function viewOf<Parts>(pieces: Pieces): Omit<Stack<Parts>, "close" | typeof Symb
       host.failed.throwIfAborted();
       roster.checkStays(host.id);
       if (!hasJoined) throw new MembershipError(`${host.id} has not joined yet.`);
+      // A later release's shards must not hold up its rollout, but a new cluster has nothing to serve without them.
+      for (const part of roster.isFounding ? pieces.parts.running : [])
+        if (part.names.some((name) => pieces.parts.shardCounts.has(name))) read(pieces, part);
       await groups.checkReady(wait);
       closed.throwIfAborted();
       roster.checkStays(host.id);

@@ -1,9 +1,9 @@
 import { closable, type Host, requireHost } from "@coterie/node-kit";
 import type { Rpc } from "@coterie/node-kit/rpc";
-import { type AllowUndefined, chooseOptions, type OptionTable } from "@coterie/options";
+import { type AllowUndefined, chooseOptions, type OptionRule, type OptionTable } from "@coterie/options";
 import { isNodeId, type NodeId } from "@coterie/ports";
 import type { DefinedStateMachine } from "@coterie/state-machine";
-import type { ServiceMachine } from "@coterie/state-machine/internal";
+import { type ServiceMachine, serviceMachine } from "@coterie/state-machine/internal";
 import { KnownMembers } from "../follow/known-members.ts";
 import { type GroupClient, groupClient } from "./group-client.ts";
 import { type ServiceOptions, serviceTable } from "./options.ts";
@@ -30,8 +30,10 @@ export interface ServeGroupOptions<Command, Result, Query, Answer, Event> extend
   ) => Promise<ServiceLog>;
 }
 
-export interface ConnectGroupOptions {
+export interface ConnectGroupOptions<Command, Result, Query, Answer, Event> {
   readonly group: string;
+  /** This release's state machine. The client uses only its types and `versionOf`. */
+  readonly stateMachine: DefinedStateMachine<Command, Result, Query, Answer, Event>;
   /** Some of the group's members. The host must be able to reach them. The client learns of the others. */
   readonly members: readonly NodeId[];
 }
@@ -50,13 +52,7 @@ export interface ServedGroup<Command, Result, Query, Answer, Event>
   readonly member: Omit<ServiceLog, "propose" | "read" | "openSession">;
 }
 
-/** The client of a state machine's service, as in `connectGroup<typeof accounts>(host, options)`. */
-export type ClientOf<Machine> =
-  Machine extends DefinedStateMachine<infer Command, infer Result, infer Query, infer Answer, infer Event>
-    ? ConnectedGroup<Command, Result, Query, Answer, Event>
-    : never;
-
-const group: OptionTable<ConnectGroupOptions>["group"] = {
+const group: OptionRule<string> = {
   is: [isNodeId, "be 1 to 64 characters of [A-Za-z0-9._-]"],
 };
 const areIds = (ids: unknown): ids is NodeId[] => Array.isArray(ids) && ids.every(isNodeId);
@@ -69,7 +65,8 @@ const serveTable: OptionTable<ServeGroupOptions<never, unknown, never, unknown, 
   ...serviceTable,
 };
 
-const connectTable: OptionTable<ConnectGroupOptions> = {
+const connectTable: OptionTable<ConnectGroupOptions<never, unknown, never, unknown, unknown>> = {
+  stateMachine: {},
   group,
   members: { is: [(ids) => areIds(ids) && ids.length > 0, "list at least one node id"] },
 };
@@ -97,24 +94,31 @@ export async function serveGroup<Command, Result, Query, Answer, Event>(
   const route = opened.use(
     new Route(host, calls, { group, candidates: () => [host.id, ...member.status().voters] }),
   );
-  const shard = new ShardClient(host, group, route, () => replicas.prepared(group));
+  const shard = new ShardClient(host, {
+    name: group,
+    route,
+    machine: serviceMachine(stateMachine),
+    preparedHere: () => replicas.prepared(group),
+  });
   return Object.assign(handleOf<Command, Result, Query, Answer, Event>(shard, opened.move()), { member });
 }
 
 /** Returns a client of a group that other nodes serve. It has a member's rights, but neither a vote nor the state. Throws `OptionError`. */
-export function connectGroup<Machine = DefinedStateMachine<unknown, unknown, unknown, unknown, unknown>>(
+export function connectGroup<Command, Result, Query, Answer, Event>(
   host: Host,
-  options: ConnectGroupOptions,
-): ClientOf<Machine> {
+  options: ConnectGroupOptions<Command, Result, Query, Answer, Event>,
+): ConnectedGroup<Command, Result, Query, Answer, Event> {
   requireHost("connectGroup", host);
-  const { group, members } = chooseOptions("connectGroup", options, connectTable);
+  const { group, members, stateMachine } = chooseOptions("connectGroup", options as never, connectTable);
+  const machine = serviceMachine(stateMachine);
   const opened = new AsyncDisposableStack();
   const calls: Rpc = opened.use(openServiceCalls(host, group));
   const known = new KnownMembers(host, group, members, () => {});
   opened.defer(() => known.idle);
   const parts = { group, candidates: () => [...known.current, ...members], learn: known.learn.bind(known) };
-  const shard = new ShardClient(host, group, opened.use(new Route(host, calls, parts)), async () => []);
-  return handleOf(shard, opened) as ClientOf<Machine>;
+  const route = opened.use(new Route(host, calls, parts));
+  const shard = new ShardClient(host, { name: group, route, machine, preparedHere: async () => [] });
+  return handleOf(shard, opened);
 }
 
 function handleOf<Command, Result, Query, Answer, Event>(

@@ -13,7 +13,7 @@ import {
   serviceMachine,
 } from "@coterie/state-machine/internal";
 import type { ConsensusHandle } from "../consensus.ts";
-import { DivergedError, OutcomeUnknownError, WitnessError } from "../errors.ts";
+import { DivergedError, MembersBehindError, OutcomeUnknownError, WitnessError } from "../errors.ts";
 import { changedMembers, nothing } from "../follow/serving/serving.ts";
 import type { Refusal } from "../gen/follow.ts";
 import { ServiceRequest_Kind as Kind, type ServiceRequest, type ServiceResponse } from "../gen/service.ts";
@@ -37,6 +37,7 @@ const body = values<never>();
 export class ServedReplicas implements Disposable {
   readonly #host: Host;
   readonly #definition: object;
+  readonly #version: number;
   readonly #limits: ServiceLimits;
   readonly #replicas: Map<string, Replica> = new Map();
   readonly #served: DisposableStack = new DisposableStack();
@@ -45,6 +46,7 @@ export class ServedReplicas implements Disposable {
   constructor(host: Host, calls: Rpc, definition: object, options: Chosen<ServiceOptions>) {
     this.#host = host;
     this.#definition = definition;
+    this.#version = serviceMachine(definition).version ?? 0;
     this.#limits = [options.keyTimeoutMs, options.keysMax, options.eventsMax];
     this.#served.use(
       calls.serve(commandMethod, (request, call) => this.#respond(request, call), { once: true }),
@@ -102,6 +104,8 @@ export class ServedReplicas implements Disposable {
     const timeoutMs = Math.max(0, call.deadline - this.#host.clock.now());
     switch (request.kind) {
       case Kind.COMMAND: {
+        if (request.commandVersion > this.#version)
+          throw new MembersBehindError(request.commandVersion, [this.#host.id]);
         const command = Object.assign(body.decode(request.body), { limits: this.#limits });
         return log.propose(command, { timeoutMs, once: request.once });
       }

@@ -19,7 +19,7 @@ export interface RouteParts {
   readonly learn?: (members: CurrentMembers) => void;
 }
 
-export type Request = Pick<ServiceRequest, "kind" | "body" | "once">;
+export type Request = Pick<ServiceRequest, "kind" | "body" | "once"> & { readonly commandVersion?: number };
 
 interface Call {
   readonly id: number;
@@ -113,7 +113,7 @@ export class Route implements Disposable {
 
   #attempt(call: Call): void {
     const now = this.#host.clock.now();
-    const { kind, body, once } = call.request;
+    const { kind, body, once, commandVersion = 0 } = call.request;
     this.#current ??= this.#nodes()[0]!;
     const to = this.#current;
     call.to = to;
@@ -124,6 +124,7 @@ export class Route implements Disposable {
       kind,
       body,
       once,
+      commandVersion,
       group: this.#parts.group,
       membersVersion: this.#members?.version ?? 0,
     };

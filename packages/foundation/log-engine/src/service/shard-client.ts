@@ -1,9 +1,11 @@
-import { Deadline, type Host, sleep } from "@coterie/node-kit";
+import { Deadline, type Host, sleep, TimeoutError } from "@coterie/node-kit";
 import type { Wait } from "@coterie/ports";
 import { encodePooled, values } from "@coterie/state-machine";
 import {
+  checkedVersion,
   type PreparedEntry,
   type ServiceCommand,
+  type ServiceMachine,
   type ServiceOutcome,
   type ServiceQuery,
   type ShardAccess,
@@ -17,6 +19,7 @@ import type { Request, Route } from "./route.ts";
 
 /** The time limit of a call that sets none. */
 const defaultMs = 10_000;
+const pauseMsMax = 256;
 const pending = { pendingMax: 65_536, pendingBytesMax: 256 * 1024 * 1024 };
 /** A command whose attempt meets silence and then an expired session has an unknown outcome. So an idle session is replaced early. */
 const sessionIdleMs = sessionLimits().sessionTimeoutMs / 2;
@@ -29,31 +32,57 @@ const knownErrors: readonly (readonly [string, { readonly prototype: Error }])[]
   ["_MEMBERS_BEHIND", MembersBehindError],
 ];
 
+export interface ShardClientParts extends Pick<ShardAccess, "name" | "preparedHere"> {
+  readonly route: Route;
+  /** The caller's release knows which version its commands need. */
+  readonly machine: Pick<ServiceMachine, "versionOf">;
+}
+
 /** Calls one shard. Commands go through a session, so that each takes effect once, however often the route sends it. */
 export class ShardClient implements ShardAccess {
   readonly name: string;
   readonly preparedHere: () => Promise<readonly PreparedEntry[]>;
   readonly #host: Host;
   readonly #route: Route;
+  readonly #machine: ShardClientParts["machine"];
   #session: Session<ServiceCommand, ServiceOutcome> | undefined;
   /** When the log has last confirmed the session. */
   #confirmedAt = 0;
   #opening: Promise<void> | undefined;
 
-  constructor(host: Host, name: string, route: Route, preparedHere: ShardClient["preparedHere"]) {
+  constructor(host: Host, { name, route, machine, preparedHere }: ShardClientParts) {
     this.name = name;
     this.preparedHere = preparedHere;
     this.#host = host;
     this.#route = route;
+    this.#machine = machine;
   }
 
   async propose(command: ServiceCommand, wait: Wait = {}): Promise<ServiceOutcome> {
-    if (command.op !== "apply" && command.op !== "prepare")
-      return this.#send({ kind: Kind.COMMAND, body: encodePooled(command) }, wait);
-    const deadline = new Deadline(this.#host.clock, wait, defaultMs);
-    // The caller may change the command while it waits for a session.
+    // The caller may change the command while it waits.
     const encoded = encodePooled(command);
-    for (let left: Wait = { signal: wait.signal, timeoutMs: deadline.timeoutMs }; ; left = deadline.left) {
+    if (command.op !== "apply" && command.op !== "prepare")
+      return this.#send({ kind: Kind.COMMAND, body: encoded }, wait);
+    const deadline = new Deadline(this.#host.clock, wait, defaultMs);
+    const raisesTo = checkedVersion(this.#machine.versionOf?.(command));
+    for (let pauseMs = 4; ; pauseMs = Math.min(2 * pauseMs, pauseMsMax)) {
+      const outcome = await this.#proposeOnce(encoded, raisesTo, deadline);
+      // A transaction must first give up its other shards, or two could wait for each other.
+      if (outcome.is !== "blocked" || command.op === "prepare") return outcome;
+      if (this.now() + 2 * pauseMs >= deadline.at)
+        throw new TimeoutError(
+          `The command has waited in vain for an undecided transaction in ${this.name}: ${outcome.reason}`,
+        );
+      await this.pause(pauseMs, wait.signal);
+    }
+  }
+
+  async #proposeOnce(
+    encoded: Uint8Array,
+    raisesTo: number | undefined,
+    deadline: Deadline,
+  ): Promise<ServiceOutcome> {
+    for (;;) {
       if (this.now() - this.#confirmedAt > sessionIdleMs) this.#session = undefined;
       const session = this.#session;
       try {
@@ -61,7 +90,7 @@ export class ShardClient implements ShardAccess {
           await this.#awaitSession(deadline);
           continue;
         }
-        const outcome = await session.propose(encoded as never, left);
+        const outcome = await session.propose(encoded as never, { ...deadline.left, raisesTo });
         this.#confirmedAt = this.now();
         return outcome;
       } catch (error) {
@@ -98,7 +127,10 @@ export class ShardClient implements ShardAccess {
     return new Session(id, {
       encode: (encoded) => encoded as never,
       propose: (encoded, options) =>
-        this.#send({ kind: Kind.COMMAND, body: encoded, once: options.once }, options),
+        this.#send(
+          { kind: Kind.COMMAND, body: encoded, once: options.once, commandVersion: options.raisesTo ?? 0 },
+          options,
+        ),
       // The log ends idle sessions.
       close: async () => {},
       clock: this.#host.clock,

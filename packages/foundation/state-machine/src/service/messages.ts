@@ -24,6 +24,8 @@ export type ServiceCommand<Command = unknown> = { readonly limits?: ServiceLimit
 export type ServiceOutcome<Result = unknown> =
   | { readonly is: "applied"; readonly result?: Result }
   | { readonly is: "refused"; readonly reason: string }
+  /** `check` has refused only because of another transaction's prepared commands. Nothing is stored, and the caller tries again. */
+  | { readonly is: "blocked"; readonly reason: string }
   /** The command was applied, but its result cannot be stored. */
   | { readonly is: "not-kept"; readonly reason: string }
   /** `held`: an undecided transaction has the key. `full`: there is no room for another key. */

@@ -104,25 +104,25 @@ class Step {
     const held = (): Key[] => [...prepared.values()].flatMap((one) => (one.key ? [one.key] : []));
     const known = key && outcomeOfKey(keys, held(), key, this.#limits);
     if (known) return known;
+    const others = prepared.size === 0 ? [] : [...prepared.values()].flatMap(({ commands }) => commands);
+    const reason = this.#check(commandsIn(command), others);
+    if (reason !== undefined && prepared.size > 0 && this.#check(commandsIn(command), []) === undefined)
+      return { is: "blocked", reason };
     // A refusal is stored too, or a slower attempt with this key could still take effect.
-    const refusal = this.#check(commandsIn(command));
-    if (refusal) return this.#store(key, refusal);
+    if (reason !== undefined) return this.#store(key, { is: "refused", reason });
     if (command.op === "apply") return this.#store(key, outcomeOf(this.#apply(command.command)));
     const { id, commands, participants } = command;
     prepared.set(id, { commands, participants, ...(key && { key }) });
     return { is: "prepared" };
   }
 
-  /** To each command of a transaction, the earlier ones count as prepared. */
-  #check(commands: readonly unknown[]): ServiceOutcome | undefined {
+  /** Returns the reason for a refusal. To each command of a transaction, the earlier ones count as prepared too. */
+  #check(commands: readonly unknown[], prepared: unknown[]): string | undefined {
     const { check } = this.#user;
     if (check === undefined) return undefined;
-    const prepared: unknown[] = [];
-    for (const one of this.#state.prepared.values())
-      for (const command of one.commands) prepared.push(command);
     for (const command of commands) {
       const reason: unknown = atOnce("check", check(this.#state.state, command, prepared, this.#at));
-      if (reason !== undefined && reason !== null) return { is: "refused", reason: String(reason) };
+      if (reason !== undefined && reason !== null) return String(reason);
       prepared.push(command);
     }
     return undefined;

@@ -46,7 +46,7 @@ export interface SimpleStateMachine<State extends object, Command, Result, Query
   /**
    * Only for a service: returns the reason to refuse a command, or undefined. Must be deterministic, and must not change the state.
    * `prepared` are the commands of undecided transactions. They may be applied later without another check, so refuse a command
-   * that conflicts with them.
+   * that conflicts with them. It then waits until they have ended.
    */
   readonly check?: (
     state: State,

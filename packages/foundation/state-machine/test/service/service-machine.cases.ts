@@ -76,7 +76,7 @@ test("service: prepared commands hold their key and count in each check until th
   t.is(prepare("t2", [6], "k").is, "prepared");
   t.deepEqual(
     [take(5).is, prepare("t3", [6], "k").is, prepare("t2", [1]).is],
-    ["refused", "held", "refused"],
+    ["blocked", "held", "refused"],
   );
   t.true(machine.query({ op: "holds", id: "other", key: "k" }));
   run({ op: "abort", id: "t2" });
@@ -181,4 +181,15 @@ test("service: a lower timeout frees the room of older keys too", (t) => {
   t.is(take(1, "b").is, "full");
   [limits[0], at.time] = [5_000, 7_000];
   t.is(take(1, "b").is, "applied");
+});
+
+test("service: a refusal that only another transaction causes is not stored", (t) => {
+  const { take, prepare, run } = service();
+  prepare("t", [6]);
+  t.deepEqual(
+    [take(5, "a").is, prepare("u", [5], "b").is, take(11, "c").is, prepare("v", [6, 5]).is],
+    ["blocked", "blocked", "refused", "refused"],
+  );
+  run({ op: "abort", id: "t" });
+  t.deepEqual([take(5, "a").is, prepare("u", [5], "b").is], ["applied", "prepared"]);
 });

@@ -1,6 +1,7 @@
 import { createRaft, serveGroup } from "@coterie/raft";
 import { World } from "@coterie/simulation";
 import { KeyReusedError, RefusedError, stateMachine } from "@coterie/state-machine";
+import { shardsOf } from "@coterie/state-machine/internal";
 import test from "ava";
 import { addStaged, commitAll, createCoordinator, keyValues, participantsOf } from "../../src/index.ts";
 
@@ -94,9 +95,22 @@ test("groups: mistakes are refused before anything is sent", async (t) => {
   const { world } = await bank();
   const refuses = (act, message) => t.throwsAsync(world.call("n1", act), { name: "OptionError", message });
   await refuses(({ coordinator }) => commitAll(coordinator, [{ amount: 1 }]), /stage/);
+  await refuses(({ ada }) => createCoordinator(world.host("n1"), { participants: [ada] }), /participantsOf/);
   await refuses(({ transfer }) => transfer(1, { key: "" }), /key must be/);
   await refuses(
     ({ ada }) => createCoordinator(world.host("n1"), { participants: participantsOf(ada) }),
     /"replicated"/,
   );
+});
+
+test("groups: a command or transfer waits for money that a failing transaction has reserved", async (t) => {
+  const { world, balances } = await bank();
+  const results = await world.call("n1", async ({ coordinator, ada, bob, transfer }) => {
+    await transfer(0);
+    const failing = commitAll(coordinator, [ada.stage(-100), bob.stage(-500)]).catch((error) => error.reason);
+    const [shard] = shardsOf(ada);
+    while ((await shard.preparedHere()).length === 0) await shard.pause(0.2);
+    return Promise.all([failing, transfer(30, { key: "a" }), ada.propose(-20, { key: "b" }).then(() => {})]);
+  });
+  t.deepEqual([results[0], await balances()], ["no-funds", [50, 130]]);
 });

@@ -28,7 +28,7 @@ async function cluster(limits = {}, sessions = {}, network = {}) {
     network,
     start: (host) =>
       host.id === "n4"
-        ? connectGroup(host, { group: "count", members: ["n1"] })
+        ? connectGroup(host, { group: "count", members: ["n1"], stateMachine: counting })
         : serveGroup(host, {
             group: "count",
             voters: host.id === "n5" ? [] : voters,
@@ -211,4 +211,33 @@ test("service: a refused command has no effect, even if the network duplicates i
   await world.runFor(2_000);
   t.true(applied < 320);
   t.is(await call((client) => client.read(null)), applied);
+});
+
+test("service: a new release's command is refused until all replicas know it, whichever of them gets it", async (t) => {
+  const upgraded = new Set(["n4"]);
+  const next = stateMachine({
+    ...counting.definition,
+    version: 1,
+    versionOf: ({ isNew }) => Number(isNew === true),
+  });
+  const world = new World({
+    seed: 1,
+    nodes: 4,
+    start(host) {
+      const options = { group: "count", stateMachine: upgraded.has(host.id) ? next : counting };
+      return host.id === "n4"
+        ? connectGroup(host, { ...options, members: voters })
+        : serveGroup(host, { ...options, voters, log: createRaft });
+    },
+  });
+  const propose = () => world.call("n4", (client) => client.propose({ add: 1, isNew: true }));
+  for (const id of voters) {
+    await world.call("n4", (client) => client.propose({ add: 0 }));
+    await t.throwsAsync(propose(), { name: "MembersBehindError" });
+    upgraded.add(id);
+    world.crash(id, "process");
+    world.start(id);
+    await world.runFor(5_000);
+  }
+  t.is(await propose(), 1);
 });

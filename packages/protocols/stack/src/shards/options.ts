@@ -27,7 +27,12 @@ const isFunction = (value: unknown): boolean => typeof value === "function";
 
 export const shardsTable: OptionTable<ShardsOptions<unknown, unknown, unknown, unknown, unknown>> = {
   stateMachine: {},
-  log: { is: [isFunction, "be a function such as createRaftGroups"] },
+  log: {
+    is: [
+      (log) => typeof log === "function" && log.length < 2,
+      "be a function for many groups, such as createRaftGroups",
+    ],
+  },
   count: { default: 1, whole: true, max: 4_096 },
   shardKey: { default: null as never, is: [(value) => value === null || isFunction(value), "be a function"] },
   replicas: { default: 3, whole: true, max: 15 },

@@ -12,6 +12,7 @@ import { errorText, type Host, StoppedError, sleep } from "@coterie/node-kit";
 import type { Rpc } from "@coterie/node-kit/rpc";
 import { OptionError } from "@coterie/options";
 import type { NodeId, Wait } from "@coterie/ports";
+import { serviceMachine } from "@coterie/state-machine/internal";
 import { MembershipError } from "../errors.ts";
 import type { Founders } from "../groups/founding.ts";
 import type { StoredRoster } from "../roster/roster.ts";
@@ -84,10 +85,16 @@ export class ShardSet implements AsyncDisposable {
     const replicas = opened.use(
       new LocalReplicas({ host, plan, logs, served, isFounder: founders.isFounder, opened: onOpened }),
     );
+    const machine = serviceMachine(options.stateMachine);
     const clients = plan.logs.map((group, shard) => {
       const candidates = (): NodeId[] => [...plan.places[shard]!, host.id, ...roster.peers()];
       const route = opened.use(new Route(host, calls, { group, candidates }));
-      return new ShardClient(host, group, route, () => served.prepared(group));
+      return new ShardClient(host, {
+        name: group,
+        route,
+        machine,
+        preparedHere: () => served.prepared(group),
+      });
     });
     opened.use(calls.serve(surveyMethod, (question) => this.#report(question)));
     [this.name, this.plan, this.replicas, this.#host, this.#roster, this.#calls] = [

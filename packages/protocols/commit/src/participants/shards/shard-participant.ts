@@ -85,6 +85,10 @@ export class ShardParticipant implements Participant<Perform> {
     });
     if (outcome.is === "prepared") return "yes";
     work.isSent = false;
+    if (outcome.is === "blocked")
+      throw Object.assign(new ConflictError(this.name), {
+        message: `It conflicts with an undecided transaction in ${this.name}: ${outcome.reason}`,
+      });
     if (outcome.is === "applied" || outcome.is === "held") throw new KeyTaken(outcome.is);
     throw errorOf(outcome, key?.[0], (text) => new BusyError(text));
   }
