@@ -195,6 +195,9 @@ test("errors have stable codes and names, and say whether a call may have had an
     OptionError: ["STATE_MACHINE_OPTION", false],
     NotKeptError: ["STATE_MACHINE_NOT_KEPT", false],
     ResultNotKeptError: ["STATE_MACHINE_RESULT_NOT_KEPT", true],
+    RefusedError: ["STATE_MACHINE_REFUSED", false],
+    KeyReusedError: ["STATE_MACHINE_KEY_REUSED", false],
+    PositionLostError: ["STATE_MACHINE_POSITION_LOST", undefined],
     ValueFormatError: ["STATE_MACHINE_VALUE_FORMAT", undefined],
   };
   t.deepEqual(Object.keys(errors).sort(), Object.keys(made).sort());

@@ -50,6 +50,13 @@ export class CallOptions {
         refuseUnknown(call, { [name]: options[name as keyof Wait] }, documented, this.#errors.OptionError);
     return options;
   }
+
+  refuseLeaderOnly(call: string, options: { readonly leaderOnly?: boolean | undefined }): void {
+    if (options?.leaderOnly)
+      throw new this.#errors.OptionError(
+        `${call} continues under any leader, so it has no leaderOnly. Use remove, replace or promote.`,
+      );
+  }
 }
 
 /** Turns a throw into a rejection. Unlike an async function, it does not delay the result. */

@@ -363,6 +363,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
 
   async addVoter(id: NodeId, address = "", wait: ChangeOptions = {}): Promise<void> {
     this.#log.demandOpen();
+    this.#calls.refuseLeaderOnly("addVoter", wait);
     await this.#voterCalls
       .call("addVoter", id, address, this.#calls.checked("addVoter", wait))
       .catch(this.#removal.explain);
@@ -398,6 +399,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
 
   async removeVoter(id: NodeId, wait: ChangeOptions = {}): Promise<void> {
     this.#log.demandOpen();
+    this.#calls.refuseLeaderOnly("removeVoter", wait);
     const call = (): Promise<void> =>
       this.#voterCalls.call("removeVoter", id, "", this.#calls.checked("removeVoter", wait));
     await this.#removing(id, call).catch(this.#removal.explain);

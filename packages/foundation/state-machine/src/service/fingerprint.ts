@@ -1,25 +1,27 @@
 import { textHash } from "../simple/state-hash.ts";
 
-/** A hash of a value that `values()` can encode. The order of an object's fields does not count, nor do undefined fields. It is stored. */
+/** A hash of a value that `values()` can encode. The order within an object, map or set does not count, nor do undefined fields. It is stored. */
 export function fingerprintOf(value: unknown): number {
   return textHash(textOf(value, new Set()));
 }
 
 function textOf(value: unknown, parents: Set<object>): string {
   if (typeof value === "string") return JSON.stringify(value);
+  if (typeof value === "bigint") return `${value}n`;
   if (typeof value !== "object" || value === null) return String(value);
-  if (value instanceof Date) return `@${value.getTime()}`;
-  if (value instanceof Uint8Array) return `#${value.join()}`;
+  // These checks also hold for values of another realm.
+  if (Object.prototype.toString.call(value) === "[object Date]") return `@${Number(value)}`;
+  if (ArrayBuffer.isView(value)) return `#${(value as Uint8Array).join()}`;
   if (parents.has(value)) return "^";
   parents.add(value);
-  const entries =
-    Symbol.iterator in value
-      ? Array.from(value as Iterable<unknown>, (item) => textOf(item, parents))
-      : Object.entries(value)
-          .flatMap(([name, item]) =>
-            item === undefined ? [] : `${JSON.stringify(name)}:${textOf(item, parents)}`,
-          )
-          .sort();
+  const inner = (item: unknown): string => textOf(item, parents);
+  const fieldOf = ([name, item]: [string, unknown]): string[] =>
+    item === undefined ? [] : [`${inner(name)}:${inner(item)}`];
+  let text: string;
+  if (Array.isArray(value)) text = `[${value.map(inner)}]`;
+  else if (Symbol.iterator in value)
+    text = `${"get" in value ? "map" : "set"}(${Array.from(value as Iterable<unknown>, inner).sort()})`;
+  else text = `{${Object.entries(value).flatMap(fieldOf).sort()}}`;
   parents.delete(value);
-  return `[${entries.join()}]`;
+  return text;
 }

@@ -147,9 +147,25 @@ test("service: it refuses what it cannot run, and survives a result that it cann
 
 test("service: a fingerprint ignores the order of fields, and stays the same in all releases", (t) => {
   t.is(fingerprintOf({ a: 1, b: [2n, "x"] }), fingerprintOf({ b: [2n, "x"], a: 1, c: undefined }));
-  const different = [1, "1", [1], { a: 1 }, { b: 1 }, new Date(1), Uint8Array.of(1), new Map([[1, 2]]), null];
+  t.is(fingerprintOf(new Set([1, 2])), fingerprintOf(new Set([2, 1])));
+  const different = [
+    1,
+    1n,
+    [],
+    {},
+    new Set(),
+    new Map(),
+    "1",
+    [1],
+    { a: 1 },
+    { b: 1 },
+    new Date(1),
+    Uint8Array.of(1),
+    new Map([[1, 2]]),
+    null,
+  ];
   t.is(new Set(different.map(fingerprintOf)).size, different.length);
-  t.is(fingerprintOf({ account: "ada", amount: 5 }), -1233332005);
+  t.is(fingerprintOf({ account: "ada", amount: 5 }), 1189019765);
 });
 
 test("service: stored commands and outcomes keep their bytes", (t) => {

@@ -34,6 +34,8 @@ test("no node keeps spreading a value that was overwritten", async (t) => {
 
 test("a small value is still spread after it was overwritten", async (t) => {
   const world = worldOf();
+  // Otherwise a rumor may end because all nodes have it.
+  world.partition(["n1"], ["n2", "n3"]);
   for (let i = 0; i < 3; i++) await world.call("n1", (map) => map.set("k", i));
   t.is(world.node("n1").metrics().rumors_hot, 3);
 });

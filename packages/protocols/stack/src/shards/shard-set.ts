@@ -196,7 +196,8 @@ export class ShardSet implements AsyncDisposable {
       );
       if (clock.now() < endsAt) continue;
       const reason =
-        reasons.get(first) ?? "has no leader that answers. Start most of the nodes with its replicas";
+        reasons.get(first) ??
+        "has no leader that answers. Start most of the nodes with its replicas. If their folders are lost, see docs/shards.md of @coterie/stack";
       const others = left.size > 1 ? ` ${left.size - 1} more shards wait too.` : "";
       throw new MembershipError(`Shard ${this.plan.logs[first]} ${reason}.${others}`);
     }

@@ -296,7 +296,7 @@ test("leaders: a node confirms the term that it had before it asked the majority
   await t.throwsAsync(served.get(confirmLeader)(["cluster", "store"], { signal }));
   await t.throwsAsync(served.get(confirmLeader)(["queues"], { signal }));
   await t.throwsAsync(served.get(transfer)({ group: "store", to: "c" }, { signal }));
-  t.deepEqual(store.calls.at(-1), ["transferLeadership", "c", { signal }]);
+  t.deepEqual(store.calls.at(-1), ["transferLeadership", "c", { signal, leaderOnly: true }]);
 });
 
 test("in step: hosts that started at different times count from the same minute, and wake on time", async (t) => {

@@ -241,6 +241,7 @@ export function testRemoveVoter(name, create) {
       (member) => member.changeMembers({ voters: ["n1", "n2"] }),
     ])
       t.like(await g.run("n2", call), { name: "NotLeaderError", leader: "n1" });
+    t.like(await g.run("n2", (member) => member.removeVoter("n3", here)), { name: "OptionError" });
   });
 
   test.serial(`${name}: a stale read fails only on a node that has never been a member`, async (t) => {

@@ -373,7 +373,10 @@ export class ParticipantsCore {
     const still = new Set(listed);
     for (const transaction of this.#listed.get(name) ?? []) {
       const branch = still.has(transaction) ? undefined : this.#branchOf(name, transaction);
-      if (branch?.recovered && branch.phase === "prepared") this.#branches.delete(keyOf(name, transaction));
+      if (!branch?.recovered || branch.phase !== "prepared") continue;
+      this.#branches.delete(keyOf(name, transaction));
+      // This node's part has ended without a change.
+      this.#options.observe(transaction, "read-only", name);
     }
     this.#listed.set(name, listed);
   }

@@ -55,7 +55,8 @@ test("keeper: each kind of change becomes one call, with the current address, an
     const cluster = new FakeGroup("abc", learners);
     const { clock, lines, decisions } = keeping(up, { cluster }, prepare);
     await clock.pass(0);
-    t.deepEqual(changesOf(cluster), [[...call, wait]]);
+    const isForwardable = ["remove", "replace"].includes(call[0]);
+    t.deepEqual(changesOf(cluster), [[...call, isForwardable ? { ...wait, leaderOnly: true } : wait]]);
     t.true(lines.length === 1 && lines[0].startsWith(`Group cluster: ${text}`), `${lines}`);
     t.like(decisions, [{ group: "cluster", error: undefined }]);
   }
