@@ -1,14 +1,20 @@
 // How changesets writes CHANGELOG.md: the text of each changeset, without commit hashes or lists of updated dependencies.
 import { posix } from "node:path";
 
+/** A paragraph that begins with one of these and a colon starts an entry under that heading. The headings have this order. */
+const marks: readonly string[] = ["Data safety", "Upgrading"];
+
+const beforeMark = new RegExp(`\\n{2,}(?=(?:${marks.join("|")}): )`);
+
 export default {
   getReleaseLine: ({ summary }: { readonly summary: string }): string =>
-    `- ${summary.trim().replaceAll(/\n(?=.)/g, "\n  ")}`,
+    summary
+      .trim()
+      .split(beforeMark)
+      .map((entry) => `- ${entry.replaceAll(/\n(?=.)/g, "\n  ")}`)
+      .join("\n"),
   getDependencyReleaseLine: (): string => "",
 };
-
-/** A changeset that begins with one of these and a colon goes under that heading. The headings have this order. */
-const marks: readonly string[] = ["Data safety", "Upgrading"];
 
 const entriesWith = (mark: string): RegExp => new RegExp(`^- ${mark}: (.*(?:\\n+ {2}.*)*)\\n?`, "gm");
 

@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
-import { arrangeLatestRelease } from "../changelog.ts";
+import format, { arrangeLatestRelease } from "../changelog.ts";
 import { run } from "../command.ts";
 import { workspace } from "../packages.ts";
 
@@ -81,6 +81,24 @@ test("the fixes of wrong or lost data come before the upgrade steps", (t) => {
       "- Wait.",
       "### Fixes and improvements",
       "- A fix. Data safety: no mark.",
+    ),
+  );
+});
+
+test("a mark also counts at the start of a later paragraph", (t) => {
+  const entries = [
+    "A break.\n\nUpgrading: wait.\n\nWhy. Upgrading: no mark.\n\nUpgrading: Restart.",
+    "Data safety: One.\n\nUpgrading: Check.",
+  ].map((summary) => format.getReleaseLine({ summary }));
+  t.is(
+    arrangeLatestRelease(released("### Major Changes", entries.join("\n")), "packages/a"),
+    released(
+      "### Data safety",
+      "- One.",
+      "### Upgrading",
+      "- Wait.\n\n  Why. Upgrading: no mark.\n- Restart.\n- Check.",
+      "### Major changes",
+      "- A break.",
     ),
   );
 });
