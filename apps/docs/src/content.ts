@@ -78,8 +78,8 @@ async function homeOf(page: Page, { pages, links, base }: Site): Promise<Content
   const { about, introduction } = excerptOf(pages.find(({ file }) => file === "README.md")!.markdown);
   const { summary } = await from("README.md", about);
   const actions = [
-    { text: "Compose protocols", slug: "start/three-processes", icon: "right-arrow" },
-    { text: "Use services", slug: "start/quick-start", icon: "right-arrow" },
+    { text: "Compose protocols", slug: "start/quick-start", icon: "right-arrow" },
+    { text: "Use services", slug: "services/quick-start", icon: "right-arrow" },
     { text: "What Coterie is for", slug: "start/overview", variant: "secondary" },
     { text: "Choose a package", slug: "start/choosing", variant: "secondary" },
   ].map(({ slug, ...action }) => ({ ...action, link: addressOf(base, slug) }));

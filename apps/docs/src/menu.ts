@@ -26,7 +26,7 @@ const core = within("@packages", "host transport clocks crdt hashing gossip comm
 const contents: readonly Item[] = [
   group(
     "Start",
-    within("start", "overview three-processes installation choosing comparisons"),
+    within("start", "overview quick-start installation choosing comparisons"),
     "apps/cluster",
     group(
       "Playground",
@@ -42,7 +42,7 @@ const contents: readonly Item[] = [
   ),
   group(
     "Services",
-    within("start", "quick-start deployment three-machines"),
+    within("services", "quick-start comparisons deployment three-machines"),
     within("concepts", "writes errors leases"),
     group(
       lookUp,

@@ -8,7 +8,7 @@ const runsOf = (...nodes: Terminal[]) =>
   nodes.flatMap(({ output }) => output.match(/(?<=runs the report for )\S+(?=\n)/g) ?? []);
 
 test("cron job: each run is on one node, and the others take over from a killed node", async (t) => {
-  const guide = await openGuide(t, "docs/start/three-machines.md", ["7201", "7202", "7203"]);
+  const guide = await openGuide(t, "docs/services/three-machines.md", ["7201", "7202", "7203"]);
   const program = blocksOf("docs/guides/cron-job.md").find(({ file }) => file === "cron.mjs")!;
   await writeFile(join(guide.folder, "cron.mjs"), program.code);
   const nodes = guide

@@ -2,7 +2,7 @@ import test from "ava";
 import { blocksOf } from "../src/blocks.ts";
 import { openGuide, type Terminal } from "./guide.ts";
 
-const page = "docs/start/three-processes.md";
+const page = "docs/start/quick-start.md";
 
 const countsOf = ({ output }: Terminal): number[] =>
   Array.from(output.matchAll(/^count (\d+)\n/gm), ([, count]) => Number(count));

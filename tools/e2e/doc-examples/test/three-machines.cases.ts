@@ -1,7 +1,7 @@
 import test from "ava";
 import { openGuide, stopsCleanly } from "./guide.ts";
 
-const page = "docs/start/three-machines.md";
+const page = "docs/services/three-machines.md";
 
 test("three machines: a message written through one node survives that node", async (t) => {
   const guide = await openGuide(t, page, ["7201", "7202", "7203", "3001", "3002", "3003"]);

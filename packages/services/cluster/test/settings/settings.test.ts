@@ -157,7 +157,7 @@ test.serial(
   async (t) => {
     enter("placeholder");
     const guide = readFileSync(
-      new URL("../../../../../docs/start/three-machines.md", import.meta.url),
+      new URL("../../../../../docs/services/three-machines.md", import.meta.url),
       "utf8",
     );
     const secret = /^COTERIE_SECRET=(.*)$/m.exec(guide)![1]!;
