@@ -70,7 +70,7 @@ const contents: readonly Item[] = [
   group(
     reference,
     "api",
-    within("reference", "command-line variables errors metrics limits platforms"),
+    within("reference", "command-line variables errors metrics limits platforms installation"),
     ["concepts/glossary", "formats", "benchmarks", "changelogs"],
     group("Compatible servers", "#servers", "conformance", "containers"),
     group(

@@ -28,7 +28,7 @@ test("every TypeScript example compiles in strict mode, and a wrong one does not
 type Annotation = readonly [javaScript: string, typeScript: string];
 
 const command: Annotation = ["(state, { add })", "(state, { add }: { add: number })"];
-/** What each package's README tells its readers to write in strict TypeScript. */
+/** What the page about installation tells its readers to write in strict TypeScript. */
 const annotations: Readonly<Record<string, readonly Annotation[]>> = {
   commit: [['get("savings")', 'get<number>("savings")']],
   crdt: [["takeUpdate()", "takeUpdate()!"]],
@@ -41,15 +41,18 @@ const annotations: Readonly<Record<string, readonly Annotation[]>> = {
   ],
 };
 
-test("each protocol's first example compiles in strict mode, with the annotations that its README shows", async (t) => {
+test("each protocol's first example compiles in strict mode, with the annotations that the manual shows", async (t) => {
+  const hints = readFileSync(join(root, "docs/start/installation.md"), "utf8").split("\n");
   const pages = readmes.flatMap((page) => {
     const name = /^packages\/(?:protocols|foundation(?=\/(?:host|transport)\/))\/([^/]+)/.exec(page)?.[1];
     if (name === undefined) return [];
     const example = firstExampleOf(blocksOf(page))!;
-    const text = readFileSync(join(root, page), "utf8");
     let { code } = example;
     for (const [javaScript, typeScript] of annotations[name] ?? []) {
-      t.true(text.match(/strict TypeScript.*/)?.[0].includes(typeScript), `${page} shows ${typeScript}`);
+      t.true(
+        hints.some((row) => row.includes(name) && row.includes(typeScript)),
+        `${name}: ${typeScript}`,
+      );
       code = code.replaceAll(javaScript, typeScript);
     }
     return [{ page, blocks: [{ ...example, language: "ts", code }] }];
