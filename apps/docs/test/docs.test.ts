@@ -65,6 +65,17 @@ test("the pages that a new user reads have fewer than 26,500 words, as `wc -w` c
   t.true(words < 26_500, 'Shorten a page, or move it to a submenu "Look up".');
 });
 
+test("the README has at most 1,000 words, and each package's at most 900", (t) => {
+  const wordsOf = (file: string): number => read(file).match(/\S+/g)!.length;
+  t.true(wordsOf("README.md") <= 1_000);
+  const readmes = [...packageFolders().values()].map((folder) => `${folder}/README.md`);
+  t.deepEqual(
+    readmes.filter((file) => wordsOf(file) > 900),
+    [],
+    "Move details to the package's folder `docs`.",
+  );
+});
+
 test("every published package has a page, whose address does not name its group", (t) => {
   const slugs = pages.map(({ slug }) => slug);
   t.true(publishedPackages().length > 40);
