@@ -27,7 +27,14 @@ const first = [
 ];
 
 /** The page's introduction gives this advice once, so the entries leave it out. */
-const usualAdvice = /^Correct the (?:value|argument) named in the message\.$/;
+const usualAdvice = [
+  /^Correct the (?:value|argument) named in the message\.$/,
+  /^(?:Correct the .* as the message describes|Follow the advice in the message)\.$/,
+];
+
+/** The introduction also says what to do after an unknown outcome. */
+const usualCaution =
+  /(?<=\.) (?:If `mayCommit` is true, (?:retry only if the \w+ is idempotent|read the object[^.]*)|If the request modifies data[^.]*|(?:Retry|Repeat a call|Push the task again) only if (?:it|the call) is idempotent)\./g;
 
 /** The section of one description. Further codes with that description only get an anchor in it. */
 function sectionOf({ code, carrier, description }: ErrorCode, aliases: readonly ErrorCode[]): string {
@@ -40,7 +47,8 @@ function sectionOf({ code, carrier, description }: ErrorCode, aliases: readonly 
     isUnique && `\`${carrier}\`:`,
     description.meaning,
     outcome && `**${outcome}.**`,
-    !usualAdvice.test(description.advice) && description.advice,
+    !usualAdvice.some((usual) => usual.test(description.advice)) &&
+      description.advice.replaceAll(usualCaution, ""),
     others.length > 0 && `Also ${others.join(", ")}.`,
   ];
   return `### \`${code ?? carrier}\`${owner}\n\n${sentences.filter(Boolean).join(" ")}`;
