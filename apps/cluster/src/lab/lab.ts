@@ -1,7 +1,9 @@
 import { RequestRefusedError, StoreClient } from "@coterie/server/internal";
 import { askNode } from "../client/ask-node.ts";
+import { NodeStartError } from "../errors.ts";
 import { Teller } from "./bank/teller.ts";
 import { Load } from "./load/load.ts";
+import { reachesMajority } from "./page/members/majority.ts";
 import { forgetJoined, joinNext } from "./supervisor/joined.ts";
 import type { Member } from "./supervisor/member.ts";
 import type { Pair, Supervisor } from "./supervisor/supervisor.ts";
@@ -29,21 +31,22 @@ export class Lab implements AsyncDisposable {
   constructor(cluster: string, supervisor: Supervisor, directory: string) {
     this.#cluster = cluster;
     this.#supervisor = supervisor;
-    this.#load = new Load(
-      supervisor.members.map(({ url }) => url),
-      directory,
-    );
+    this.#load = new Load(() => this.members.map(({ url }) => url), directory);
   }
 
   get members(): readonly Member[] {
     return this.#supervisor.members;
   }
 
-  /** The nodes that can respond now, the leader first: the other nodes can only serve requests if they can reach the leader. */
+  /** The nodes that can respond now. Those that reach a majority come first, and the leader is the first of them. */
   async reachable(): Promise<readonly Member[]> {
     if (this.#views.latest.size === 0) await this.view();
-    const leads = ({ id }: Member): boolean => this.#views.latest.get(id)?.report.role === "leader";
-    return this.#awake.sort((a, b) => Number(leads(b)) - Number(leads(a)));
+    const lab = this.#labView();
+    const rank = ({ id }: Member): number => {
+      const report = this.#views.latest.get(id)?.report;
+      return (reachesMajority(lab, id, report?.voters) ? 2 : 0) + (report?.role === "leader" ? 1 : 0);
+    };
+    return this.#awake.sort((a, b) => rank(b) - rank(a));
   }
 
   get #awake(): Member[] {
@@ -94,37 +97,55 @@ export class Lab implements AsyncDisposable {
   /** Injects or removes a fault of a process. `restart` throws `NodeStartError`. */
   async change(how: ProcessFault, member: Member): Promise<void> {
     // Stopping a process that is still starting would make both requests fail, and leave the node down.
-    if (how === "restart" && member.running && !member.listening && !member.paused) return member.start();
+    if (how === "restart" && member.running && !member.listening && !member.paused) {
+      await this.#survives(member, member.start());
+      return;
+    }
     this.note(`${how === "restart" && !member.running ? "start" : how} ${member.id}`);
     if (how === "pause" || how === "resume") member[how]();
-    else await this.#supervisor[how](member);
+    else await this.#survives(member, this.#supervisor[how](member));
+  }
+
+  /** Waits for a node's start. Resolves with false if the user kills the node in the meantime, which is no error. */
+  async #survives(member: Member, starting: Promise<void>): Promise<boolean> {
+    try {
+      await starting;
+      return true;
+    } catch (error) {
+      if (error instanceof NodeStartError && this.#supervisor.isStoppedOnPurpose(member)) return false;
+      throw error;
+    }
   }
 
   /** Starts another node, and resolves once it is a voter. Throws `SettingsError` and the errors of the cluster. */
   async add(): Promise<void> {
     const settings = await joinNext(this.members.map((member) => member.settings));
     this.note(`add ${settings.id}`);
-    const others = this.#client();
-    await this.#supervisor.startMember(this.#supervisor.add(settings));
+    const others = await this.#client();
+    const member = this.#supervisor.add(settings);
+    if (!(await this.#survives(member, this.#supervisor.startMember(member)))) return this.forget(member);
     await others.addMember(settings.id, { address: settings.listen });
   }
 
   /** Removes a node from the cluster, and stops it. Throws the errors of the cluster. */
   async remove(member: Member): Promise<void> {
     this.note(`remove ${member.id}`);
-    await this.#client()
-      .removeMember(member.id)
-      .catch((error: Error) => {
-        // The node may have failed before it became a member. Its process must be stopped in any case.
-        if (!(error instanceof RequestRefusedError && error.reason === "UNKNOWN_MEMBER")) throw error;
-      });
+    await (await this.#client()).removeMember(member.id).catch((error: Error) => {
+      // The node may have failed before it became a member. Its process must be stopped in any case.
+      if (!(error instanceof RequestRefusedError && error.reason === "UNKNOWN_MEMBER")) throw error;
+    });
+    await this.forget(member);
+  }
+
+  /** Stops a node that is not a member of the cluster, and takes it off the page. */
+  async forget(member: Member): Promise<void> {
     await this.#supervisor.drop(member);
     await forgetJoined(member.settings);
   }
 
-  #client(): StoreClient {
+  async #client(): Promise<StoreClient> {
     return new StoreClient(
-      this.#awake.map(({ url }) => url),
+      (await this.reachable()).map(({ url }) => url),
       { timeoutMs: membersMs },
     );
   }

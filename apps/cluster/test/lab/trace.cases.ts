@@ -1,7 +1,9 @@
 import { jsonCodec } from "@coterie/host";
 import test from "ava";
 import { withLinkFaults } from "../../src/lab/node/link-faults.ts";
-import { burstAround, type Message, messagesOf, relation } from "../../src/lab/page/story/messages.ts";
+import { endHeight, type Line } from "../../src/lab/page/drawing/diagram.ts";
+import { burstAround, endOf, type Message, messagesOf, relation } from "../../src/lab/page/story/messages.ts";
+import type { ClusterTrace, TraceEvent } from "../../src/lab/trace/event.ts";
 import { Trace } from "../../src/lab/trace/trace.ts";
 import { hosts } from "../support/hosts.ts";
 
@@ -19,7 +21,10 @@ test("messages are recorded at the sender and at the receiver, and their clocks 
   fromA!.send("b", vote);
   await answered;
 
-  const messages = messagesOf([...atA!.events("election"), ...atB!.events("election")]);
+  const messages = messagesOf({
+    events: [...atA!.events("election"), ...atB!.events("election")],
+    coverage: {},
+  });
   t.deepEqual(
     messages.map(({ from, to, what }) => `${from} to ${to}: ${what}`),
     ["a to b: vote for me", "b to a: vote for me"],
@@ -74,4 +79,25 @@ test("messages that follow each other without a pause are one scene", (t) => {
   t.deepEqual(around(15, 2), [10, 20]);
   t.deepEqual(around(Number.POSITIVE_INFINITY), [1_000]);
   t.deepEqual(burstAround([], 5, { pauseMs: 1, countMax: 1 }), []);
+});
+
+test("a message counts as lost only if its receiver's record covers the time of sending", (t) => {
+  const events = [1, 5, 9].map((at) => ({ id: `a ${at}`, from: "a", to: "b", at }) as TraceEvent);
+  const lost = (coverage: ClusterTrace["coverage"]) =>
+    messagesOf({ events, coverage }).map(({ isLost }) => isLost);
+  t.deepEqual(lost({ b: { since: 2, until: 8 } }), [false, true, false]);
+  t.deepEqual(lost({ b: { since: 2 } }), [false, true, true]);
+  t.deepEqual(lost({ a: { since: 0 } }), [false, false, false]);
+});
+
+test("a late arrival does not stretch a scene", (t) => {
+  const messages = [5_000, 35, undefined].map((arrivedAt, i) => ({ sentAt: 10 * i, arrivedAt }) as Message);
+  t.is(endOf(messages), 35);
+});
+
+test("the cross of a lost message is not on a third node's row", (t) => {
+  const line = { from: "a", to: "c", sentAt: 0, endAt: 1, reach: 0.5, isLost: true } as Line;
+  t.is(endHeight(line, 0, 100, 50), 25);
+  t.is(endHeight(line, 0, 150, 50), 75);
+  t.is(endHeight({ ...line, isLost: false }, 0, 100, 50), 50, "a message in transit passes the row");
 });

@@ -58,12 +58,10 @@ function sayProgress({ members }: Supervisor, say: (text: string) => void): Node
 }
 
 /** Stops removed nodes, because only the leader knows about their removal. Resolves with the names of these nodes. */
-async function stopRemoved(supervisor: Supervisor, leader: string): Promise<string[]> {
+async function stopRemoved(lab: Lab, leader: string): Promise<string[]> {
   const members = await new StoreClient([leader]).members().catch(() => undefined);
-  const removed = members
-    ? supervisor.running.filter(({ id }) => !members.some((member) => member.id === id))
-    : [];
-  await Promise.all(removed.map((member) => supervisor.kill(member)));
+  const removed = members ? lab.members.filter(({ id }) => !members.some((member) => member.id === id)) : [];
+  for (const member of removed) await lab.forget(member);
   return removed.map(({ id }) => id);
 }
 
@@ -94,7 +92,7 @@ export async function start(options: StartOptions): Promise<void> {
   const progress = sayProgress(supervisor, options.say);
   const leader = await Promise.race([started, interrupted]).finally(() => clearInterval(progress));
   if (leader) {
-    for (const id of await stopRemoved(supervisor, supervisor.member(leader.id).url))
+    for (const id of await stopRemoved(lab, supervisor.member(leader.id).url))
       options.say(`${id} was removed from the cluster, and stays down`);
     await using page =
       options.page === false ? undefined : await openLab(lab, asked, port === 0 ? 0 : port - 1);

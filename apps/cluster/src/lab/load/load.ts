@@ -32,7 +32,7 @@ interface Round {
 
 /** Runs clients that write and read until they are switched off. Checks their history for linearizability in the meantime. */
 export class Load implements AsyncDisposable {
-  readonly #urls: readonly string[];
+  readonly #urls: () => readonly string[];
   readonly #directory: string;
   readonly #rounds = new Set<Round>();
   #samples: Samples | undefined;
@@ -43,8 +43,8 @@ export class Load implements AsyncDisposable {
   #verdict: Verdict | undefined;
   #proof: string | undefined;
 
-  /** The diagram of a violation is written to `directory`. */
-  constructor(urls: readonly string[], directory: string) {
+  /** `urls` returns the addresses of the present members. The diagram of a violation is written to `directory`. */
+  constructor(urls: () => readonly string[], directory: string) {
     this.#urls = urls;
     this.#directory = directory;
   }
@@ -101,7 +101,7 @@ export class Load implements AsyncDisposable {
     const options = { prefix, stays: true, pauseMs, onAnswer };
     const round = {
       prefix,
-      clients: startClients(this.#urls, clientsCount, seededRandom(prefix), options),
+      clients: startClients(this.#urls(), clientsCount, seededRandom(prefix), options),
       checked: 0,
     };
     this.#rounds.add(round);
@@ -113,7 +113,7 @@ export class Load implements AsyncDisposable {
     this.#rounds.delete(round);
     this.#calls += round.checked;
     this.#unknown += round.clients.counts.unknown;
-    const client = new StoreClient(this.#urls, { repeatWrites: true });
+    const client = new StoreClient(this.#urls(), { repeatWrites: true });
     // If a key cannot be removed, it stays in the store. It has only a few bytes.
     await Promise.all(keys.map((key) => client.remove(round.prefix + key).catch(() => {})));
   }

@@ -38,7 +38,8 @@ export const about = {
   messages: (): TemplateResult =>
     html`Time runs from left to right, and a line is a message. Each carries a ${link("vector clock", "clocks/INTERNALS.md")}:
     click one, and messages that may have caused it stay dark, those that it may have caused are blue, and the others are
-    concurrent. A rumor spreads by ${link("rumor mongering", "gossip/INTERNALS.md")}: a node that has received it sends it to
+    concurrent. A cross marks a message that was not received. A dotted line that ends half-way marks an unknown arrival: a
+    node loses its record of messages when it stops. A rumor spreads by ${link("rumor mongering", "gossip/INTERNALS.md")}: a node that has received it sends it to
     others, until those know it already.`,
   ring: (): TemplateResult =>
     html`In this cluster every node has all keys. With too many keys for that, ${link("consistent hashing", "hashing/INTERNALS.md")}

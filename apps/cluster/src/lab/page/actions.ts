@@ -1,4 +1,5 @@
 import { html, type TemplateResult } from "lit-html";
+import { nodeHeader } from "./keys/node-header.ts";
 
 let trouble = "";
 const listeners: (() => void)[] = [];
@@ -35,6 +36,11 @@ export async function attempt(action: () => Promise<void>): Promise<void> {
   changed();
 }
 
+/** Names the node that has answered a forwarded request. Empty for other responses. */
+export function answeredBy({ headers }: Response): string {
+  return headers.has(nodeHeader) ? ` Answered by ${headers.get(nodeHeader)}.` : "";
+}
+
 /** Sends a request. Throws the server's error message. */
 export async function ask(url: string, init: RequestInit = {}): Promise<Response> {
   const answer = await fetch(url, init).catch((cause: unknown) => {
@@ -44,7 +50,8 @@ export async function ask(url: string, init: RequestInit = {}): Promise<Response
   });
   if (answer.ok) return answer;
   const body = (await answer.json().catch(() => undefined)) as { error?: { message?: string } } | undefined;
-  throw new Error(body?.error?.message ?? `The server returned the status ${answer.status}.`);
+  const message = body?.error?.message ?? `The server returned the status ${answer.status}.`;
+  throw new Error(`${message}${answeredBy(answer)}`);
 }
 
 /** Injects or removes a fault. `what` is the end of the route's path, such as `kill/n1`. */
@@ -54,7 +61,7 @@ export function act(what: string): Promise<void> {
   });
 }
 
-/** The last click on a fault. */
+/** The last guarded click. */
 let last = { at: Number.NEGATIVE_INFINITY, x: 0, y: 0 };
 const doubleClickMs = 500;
 
@@ -64,16 +71,31 @@ const doubleClickMs = 500;
  */
 function isStray({ clientX: x, clientY: y, timeStamp: at, detail }: MouseEvent): boolean {
   const isSamePlace = Math.hypot(x - last.x, y - last.y) < 5;
-  const isStrayNow = detail > 0 && isSamePlace && at - last.at < doubleClickMs;
+  const isStrayNow = detail > 1 || (detail === 1 && isSamePlace && at - last.at < doubleClickMs);
   last = { at, x, y };
   return isStrayNow;
 }
 
-/** A button for a fault. Without `what`, the button has no effect, but keeps its place and the focus. */
-export function button(words: string, what: string | undefined, label: string = words): TemplateResult {
-  const onClick = (event: MouseEvent): void => {
-    if (what !== undefined && !isStray(event)) void act(what);
+/** Returns a listener for clicks that ignores the second click of a double click. */
+export function singleClick(action: () => unknown): (event: MouseEvent) => void {
+  return (event) => {
+    if (!isStray(event)) void action();
   };
+}
+
+/**
+ * A button for a fault. Without `what`, the button has no effect, but keeps its place and the focus. With `question`, the user
+ * must confirm the action.
+ */
+export function button(
+  words: string,
+  what: string | undefined,
+  label: string = words,
+  question?: string,
+): TemplateResult {
+  const onClick = singleClick(() => {
+    if (what !== undefined && (question === undefined || confirm(question))) void act(what);
+  });
   return html`<button type="button" aria-label=${label} aria-disabled=${what === undefined} @click=${onClick}>${words}</button>`;
 }
 

@@ -12,6 +12,7 @@ import { placement } from "./keys/placement.ts";
 import { lookAgain } from "./keys/watched.ts";
 import { load } from "./load/load.ts";
 import { faultChoice } from "./members/link.ts";
+import { reachesMajority } from "./members/majority.ts";
 import { map } from "./members/map.ts";
 import { members } from "./members/members.ts";
 import { packagesOf, type SectionId } from "./packages.ts";
@@ -38,10 +39,13 @@ function summary(seen: View): string {
   if (isSilent())
     return "The state of the cluster is unknown. This page shows the last state that it has received.";
   if (answering === 0) return `None of the ${count(seen.nodes.length, "node")} answers`;
+  const answers = `${answering} of ${seen.nodes.length} nodes answer`;
+  if (leader && seen.lab && !reachesMajority(seen.lab, leader.id, leader.voters))
+    return `${leader.id} considers itself the leader, but cannot reach a majority · ${answers}`;
   const leads = leader
     ? `${leader.id} leads in ${terms[leader.consensus]} ${termWords(leader.term, leader.consensus)}`
     : "No leader: writes are not possible now";
-  return `${leads} · ${answering} of ${seen.nodes.length} nodes answer`;
+  return `${leads} · ${answers}`;
 }
 
 function trouble({ lab }: View): TemplateResult | typeof nothing {
@@ -98,7 +102,7 @@ function partsOf(seen: View): readonly Part[] {
       "keys",
       hasAnswer ? count(seen.keys.count, "key") : "Keys: no node answers",
       about.keys(),
-      html`${keys(seen.keys)} ${groups(seen)}`,
+      html`${keys(seen)} ${groups(seen)}`,
     ),
     part("events", "Elections and faults", nothing, history(seen)),
     ...(seen.hasDocuments ? [part("text", "A shared text", about.text(lab !== undefined), pads(seen))] : []),

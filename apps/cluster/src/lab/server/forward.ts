@@ -1,5 +1,7 @@
 import { Problem } from "@coterie/service-kit/internal/http-api";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import { nodeHeader } from "../page/keys/node-header.ts";
+import type { Member } from "../supervisor/member.ts";
 
 /** Headers that are not forwarded: they describe the connection, or an encoding that `fetch` has already decoded. */
 const hopHeaders: readonly string[] = [
@@ -14,11 +16,11 @@ const answerMs = 65_000;
 
 const forwardedHeaders: readonly string[] = ["content-type", "content-encoding", "if-match", "if-none-match"];
 
-/** Forwards requests for these paths to the first node that responds. */
+/** Forwards requests for these paths to the node that the request chooses, or else to the first node that responds. */
 export function forward(
   server: FastifyInstance,
   paths: readonly string[],
-  nodes: () => Promise<readonly string[]>,
+  nodes: () => Promise<readonly Member[]>,
 ): void {
   const handler = async (request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> => {
     const headers = forwardedHeaders.flatMap((name): [string, string][] => {
@@ -26,7 +28,9 @@ export function forward(
       return typeof value === "string" ? [[name, value]] : [];
     });
     const { method, url, body } = request;
-    for (const node of await nodes()) {
+    const chosen = request.headers[nodeHeader]?.toString();
+    for (const { id, url: node } of await nodes()) {
+      if (chosen !== undefined && id !== chosen) continue;
       try {
         const answer = await fetch(node + url, {
           method,
@@ -36,7 +40,7 @@ export function forward(
         });
         const value = Buffer.from(await answer.arrayBuffer());
         for (const [name, given] of answer.headers) if (!hopHeaders.includes(name)) reply.header(name, given);
-        return reply.code(answer.status).send(value);
+        return reply.header(nodeHeader, id).code(answer.status).send(value);
       } catch (error) {
         // Only reads, and requests that have not reached the node, can be retried on another node.
         if (method === "GET" || (error as { cause?: { code?: string } }).cause?.code === "ECONNREFUSED")
@@ -49,7 +53,9 @@ export function forward(
         );
       }
     }
-    throw new Problem(503, "NO_NODE", "No node is running: start one.", { mayHaveHappened: false });
+    const words =
+      chosen === undefined ? "No node is running: start one." : `${chosen.slice(0, 64)} does not answer now.`;
+    throw new Problem(503, "NO_NODE", words, { mayHaveHappened: false });
   };
   for (const url of paths) server.route({ url, method: ["GET", "PUT", "DELETE"], handler });
 }

@@ -45,7 +45,7 @@ export function createLabServer(lab: Lab, token: string | undefined): FastifyIns
   refuseUnknownRoutes(server, routes);
   pageRoutes(server, { hints });
   liveRoute(server, () => lab.view());
-  forward(server, ["/kv/*", "/entry"], async () => (await lab.reachable()).map(({ url }) => url));
+  forward(server, ["/kv/*", "/entry"], () => lab.reachable());
 
   forwardDocuments(server, () => lab.reachable());
   labTraceRoutes(server, () => lab.members);

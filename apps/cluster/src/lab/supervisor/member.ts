@@ -70,6 +70,7 @@ export class Member {
   /** Whether the process is frozen. */
   paused = false;
   #listening = false;
+  #endedAt = 0;
 
   constructor(settings: LabNodeSettings) {
     this.settings = settings;
@@ -88,6 +89,11 @@ export class Member {
 
   get running(): boolean {
     return this.#child !== undefined;
+  }
+
+  /** When the node's previous process ended, in milliseconds since the Unix epoch; 0 if none has ended. */
+  get endedAt(): number {
+    return this.#endedAt;
   }
 
   /** Whether the node accepts requests. */
@@ -131,6 +137,7 @@ export class Member {
       });
       child.once("close", (code, signal) => {
         this.#child = undefined;
+        this.#endedAt = Date.now();
         const lastError = errors
           .trim()
           .split("\n")

@@ -54,10 +54,18 @@ export class Supervisor implements AsyncDisposable {
     return member;
   }
 
-  /** Kills a node, if it runs, and removes it from the members. */
+  /** Kills a node, if it runs, and removes it from the members, with the faults of its links. */
   async drop(member: Member): Promise<void> {
     await this.kill(member);
     this.members = this.members.filter((one) => one !== member);
+    for (const links of [this.#cut, this.#slow])
+      for (const pair of links.keys()) if (pair.split(" ").includes(member.id)) links.delete(pair);
+    this.#configure();
+  }
+
+  /** Whether a node was killed or stopped through this supervisor since its last start. */
+  isStoppedOnPurpose(member: Member): boolean {
+    return this.#expected.has(member);
   }
 
   get running(): Member[] {

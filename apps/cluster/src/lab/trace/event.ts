@@ -16,3 +16,22 @@ export interface TraceEvent {
   /** The node's vector clock at this event. For each node, it has the number of events on which this event may depend. */
   readonly clock: Readonly<Record<string, number>>;
 }
+
+/** A node's latest events. */
+export interface NodeTrace {
+  readonly events: readonly TraceEvent[];
+  /** Events before this time may be missing; 0 if the list goes back to the start of the process. */
+  readonly since: number;
+}
+
+/** A period in which a node's arrivals are all known. Without `until`, the period has not ended. */
+export interface Coverage {
+  readonly since: number;
+  readonly until?: number;
+}
+
+/** The latest events of all nodes. A node that does not answer has no coverage. */
+export interface ClusterTrace {
+  readonly events: readonly TraceEvent[];
+  readonly coverage: Readonly<Record<string, Coverage>>;
+}

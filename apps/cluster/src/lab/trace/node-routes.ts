@@ -2,7 +2,7 @@ import { createRumors, type GossipChannel, type Membership } from "@coterie/goss
 import { type Host, jsonCodec } from "@coterie/host";
 import { Problem, wholeNumber } from "@coterie/service-kit/internal/http-api";
 import type { FastifyInstance } from "fastify";
-import type { MessageKind } from "./event.ts";
+import type { MessageKind, NodeTrace } from "./event.ts";
 import type { Trace } from "./trace.ts";
 
 const kinds: readonly MessageKind[] = ["election", "log", "heartbeat", "rumor"];
@@ -30,13 +30,18 @@ export function traceRoutes(
   trace: Trace,
   rumors: GossipChannel<number> | undefined,
 ): void {
-  server.get<{ Querystring: { kind?: string; last?: string } }>("/trace", async ({ query }) => {
-    const wanted = kinds.filter((kind) => query.kind === undefined || query.kind.split(",").includes(kind));
-    if (wanted.length === 0)
-      throw new Problem(400, "KIND_UNKNOWN", `The kinds of messages are ${kinds.join(", ")}.`);
-    const last = wholeNumber("last", query.last ?? lastMax, [1, lastMax], "COUNT_INVALID");
-    return { events: wanted.flatMap((kind) => trace.events(kind, last)) };
-  });
+  server.get<{ Querystring: { kind?: string; last?: string } }>(
+    "/trace",
+    async ({ query }): Promise<NodeTrace> => {
+      const wanted = kinds.filter((kind) => query.kind === undefined || query.kind.split(",").includes(kind));
+      if (wanted.length === 0)
+        throw new Problem(400, "KIND_UNKNOWN", `The kinds of messages are ${kinds.join(", ")}.`);
+      const last = wholeNumber("last", query.last ?? lastMax, [1, lastMax], "COUNT_INVALID");
+      const lists = wanted.map((kind) => trace.events(kind, last));
+      const since = Math.max(0, ...lists.filter(({ length }) => length === last).map(([first]) => first!.at));
+      return { events: lists.flat(), since };
+    },
+  );
   server.post("/rumor", async () => {
     if (rumors === undefined) throw new Problem(409, "NO_GOSSIP", "This node was started without gossip.");
     return { id: rumors.tell(Date.now()) };

@@ -34,7 +34,9 @@ export class Pad {
   readonly element: HTMLElement = document.createElement("div");
   readonly #replica: Replica;
   readonly #editor: HTMLElement = document.createElement("div");
+  readonly #view: EditorView;
   #nodes: readonly string[] = [];
+  #cutOff: readonly string[] = [];
   #node: string | undefined;
 
   /** `node` is the node to write through; undefined for any node. */
@@ -44,7 +46,7 @@ export class Pad {
     const { document: texts } = this.#replica;
     // In a shadow root, the editor adds its styles as style sheet objects, which the content security policy allows.
     const root = this.#editor.attachShadow({ mode: "open" });
-    new EditorView({
+    this.#view = new EditorView({
       parent: root,
       root,
       extensions: [
@@ -58,11 +60,33 @@ export class Pad {
     this.#draw();
   }
 
-  /** Updates the list of nodes to choose from. */
-  offer(nodes: readonly string[]): void {
-    if (nodes.join() === this.#nodes.join()) return;
-    this.#nodes = nodes;
+  get node(): string | undefined {
+    return this.#node;
+  }
+
+  /** Writes through another node from now on. */
+  moveTo(node: string): void {
+    this.#node = node;
+    this.#replica.through = this.#path;
+    // The editor reads its label again at each update.
+    this.#view.dispatch({});
     this.#draw();
+  }
+
+  /** Updates the list of nodes to choose from, and of those that are cut off from the others. */
+  offer(nodes: readonly string[], cutOff: readonly string[]): void {
+    if (nodes.join() === this.#nodes.join() && cutOff.join() === this.#cutOff.join()) return;
+    this.#nodes = nodes;
+    this.#cutOff = cutOff;
+    this.#draw();
+  }
+
+  /** A node confirms an edit without waiting for other nodes, so the page knows of only one copy. */
+  get #saved(): string {
+    if (this.#node === undefined) return "saved on this node";
+    return this.#cutOff.includes(this.#node)
+      ? `saved on ${this.#node}, which is cut off: the other side gets new edits when the links heal`
+      : `saved on ${this.#node}`;
   }
 
   get #path(): string {
@@ -75,15 +99,11 @@ export class Pad {
 
   #draw(): void {
     const { trouble, isSent } = this.#replica;
-    const choose = ({ target }: Event): void => {
-      this.#node = (target as HTMLSelectElement).value;
-      this.#replica.through = this.#path;
-      this.#draw();
-    };
+    const choose = ({ target }: Event): void => this.moveTo((target as HTMLSelectElement).value);
     const state = trouble
       ? `${trouble} Your edits are kept in this page, and sent later.`
       : isSent
-        ? "saved by the cluster"
+        ? this.#saved
         : "sending ...";
     render(
       html`<div class="pad"><span>${this.#label}</span> ${this.#editor}</div>
@@ -93,7 +113,7 @@ export class Pad {
               ? nothing
               : html`<label>through
                   <select @change=${choose}>
-                    ${this.#nodes.map((id) => html`<option value=${id} ?selected=${id === this.#node}>${id}</option>`)}
+                    ${this.#nodes.map((id) => html`<option value=${id} .selected=${id === this.#node}>${id}</option>`)}
                   </select></label>`
           }
           <span role="status">${state}</span>

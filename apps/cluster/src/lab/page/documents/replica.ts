@@ -53,7 +53,9 @@ export class Replica {
         this.trouble = "";
       } catch (error) {
         if (!signal.aborted) {
-          this.trouble = (error as Error).message;
+          // `fetch` throws these two classes, with messages that differ between browsers.
+          const isSilent = error instanceof TypeError || error instanceof DOMException;
+          this.trouble = isSilent ? "The server does not answer." : (error as Error).message;
           await new Promise((resolve) => setTimeout(resolve, pauseMs));
         }
       }

@@ -1,7 +1,8 @@
 import { html, nothing, type TemplateResult } from "lit-html";
-import type { KeysView, KeyView } from "../../view/view.ts";
-import { ask, changed, headings } from "../actions.ts";
+import type { KeyView, View } from "../../view/view.ts";
+import { answeredBy, ask, changed, headings, singleClick } from "../actions.ts";
 import { count } from "../words.ts";
+import { nodeHeader } from "./node-header.ts";
 import { allWatched, leave, type Watched, watch } from "./watched.ts";
 
 const shown = 12;
@@ -9,6 +10,10 @@ const freshMs = 1_500;
 
 /** The result of the last action. */
 let outcome: TemplateResult | string = "";
+/** The node that the form asks; empty for any node. */
+let through = "";
+
+const chosenNode = (): Record<string, string> => (through === "" ? {} : { [nodeHeader]: through });
 
 function path(key: string): string {
   if (key === "." || key === "..")
@@ -17,23 +22,23 @@ function path(key: string): string {
 }
 
 async function look(key: string): Promise<void> {
-  const answer = await ask(`entry?key=${encodeURIComponent(key)}`);
+  const answer = await ask(`entry?key=${encodeURIComponent(key)}`, { headers: chosenNode() });
   const { entry } = (await answer.json()) as { entry: KeyView | null };
   outcome = entry
-    ? html`<b>${entry.key}</b> is <q>${contentOf(entry)}</q>, at revision ${entry.revision}`
-    : html`The key <b>${key}</b> does not exist.`;
+    ? html`<b>${entry.key}</b> is <q>${contentOf(entry)}</q>, at revision ${entry.revision}.${answeredBy(answer)}`
+    : html`The key <b>${key}</b> does not exist.${answeredBy(answer)}`;
 }
 
 async function write(key: string, value: string): Promise<void> {
-  const headers = { "content-type": "text/plain; charset=utf-8" };
+  const headers = { "content-type": "text/plain; charset=utf-8", ...chosenNode() };
   const answer = await ask(path(key), { method: "PUT", body: value, headers });
   const { revision } = (await answer.json()) as { revision: number };
-  outcome = html`<b>${key}</b> is written, at revision ${revision}, and is on the disks of a majority.`;
+  outcome = html`<b>${key}</b> is written, at revision ${revision}, and is on the disks of a majority.${answeredBy(answer)}`;
 }
 
 async function remove(key: string): Promise<void> {
-  await ask(path(key), { method: "DELETE" });
-  outcome = html`<b>${key}</b> is removed.`;
+  const answer = await ask(path(key), { method: "DELETE", headers: chosenNode() });
+  outcome = html`<b>${key}</b> is removed.${answeredBy(answer)}`;
 }
 
 const actions: Readonly<Record<string, (key: string, value: string) => void | Promise<void>>> = {
@@ -80,11 +85,11 @@ function isFresh({ key, revision }: KeyView): boolean {
 }
 
 function row({ key, entry }: Watched, isWatched: boolean): TemplateResult {
-  const onRemove = (): Promise<void> => run(() => remove(key));
-  const onLeave = (): void => {
+  const onRemove = singleClick(() => run(() => remove(key)));
+  const onLeave = singleClick(() => {
     leave(key);
     changed();
-  };
+  });
   return html`<tr class=${entry && isFresh(entry) ? "fresh" : ""}>
     <th scope="row" title=${key}><span>${key}</span></th>
     <td class="value">${entry ? contentOf(entry) : html`<span class="quiet">${entry === null ? "does not exist" : "no answer yet"}</span>`}</td>
@@ -96,8 +101,20 @@ function row({ key, entry }: Watched, isWatched: boolean): TemplateResult {
   </tr>`;
 }
 
+function nodeChoice(ids: readonly string[]): TemplateResult {
+  if (!ids.includes(through)) through = "";
+  const choose = ({ target }: Event): void => {
+    through = (target as HTMLSelectElement).value;
+    changed();
+  };
+  return html`<label class="node-choice">through
+    <select @change=${choose}>
+      ${["", ...ids].map((id) => html`<option value=${id} .selected=${id === through}>${id || "any node"}</option>`)}
+    </select></label>`;
+}
+
 /** A form to look up, write, delete and watch keys, and a list of the watched and the latest keys. */
-export function keys({ latest }: KeysView): TemplateResult {
+export function keys({ keys: { latest }, lab }: View): TemplateResult {
   const watched = allWatched();
   const others = latest.filter(({ key }) => !watched.some((one) => one.key === key)).slice(0, shown);
   for (const key of seen.keys())
@@ -105,6 +122,7 @@ export function keys({ latest }: KeysView): TemplateResult {
   return html`<form class="entry" @submit=${onSubmit}>
       <label>key <input name="key" required maxlength="1024" autocomplete="off" spellcheck="false" /></label>
       <label class="value">value <input name="value" autocomplete="off" spellcheck="false" /></label>
+      ${lab ? nodeChoice(Object.keys(lab.processes)) : nothing}
       <button name="do" value="write">Write</button>
       <button name="do" value="look">Look up</button>
       <button name="do" value="watch">Watch</button>

@@ -1,6 +1,6 @@
 import { html, nothing, type TemplateResult } from "lit-html";
 import type { LabView, LoadView } from "../../view/view.ts";
-import { act, button } from "../actions.ts";
+import { act, button, singleClick } from "../actions.ts";
 import { count, verdictWords } from "../words.ts";
 import { Chart } from "./chart.ts";
 
@@ -55,7 +55,7 @@ export function load({ load: seen, faults }: LabView): TemplateResult {
   );
   return html`<div class="load">
       <div>${verdict(seen)}</div>
-      ${seen.isOn ? button("Stop the load", "load/off") : html`<button type="button" @click=${startLoad}>Start a load</button>`}
+      ${seen.isOn ? button("Stop the load", "load/off") : html`<button type="button" @click=${singleClick(startLoad)}>Start a load</button>`}
     </div>
     <div class="charts" ?hidden=${samples.length < 2}>${rate.element} ${latency.element}</div>`;
 }

@@ -1,6 +1,6 @@
 import { html, nothing, svg, type TemplateResult } from "lit-html";
 import type { NodeView, View } from "../../view/view.ts";
-import { act, changed } from "../actions.ts";
+import { act, changed, singleClick } from "../actions.ts";
 import type { Place } from "../drawing/circle.ts";
 import { isCut } from "./places.ts";
 
@@ -81,7 +81,7 @@ export function drawLink(view: View, one: NodeView, other: NodeView, a: Place, b
     role="button"
     tabindex="0"
     aria-label="${verb} the link ${one.id}–${other.id}"
-    @click=${change}
+    @click=${singleClick(change)}
     @keydown=${onKey}
   >
     <title>${title}. Click to ${verb} it.</title>

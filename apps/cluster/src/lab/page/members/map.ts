@@ -6,7 +6,7 @@ import { draggedTo, dragging } from "./drag.ts";
 import { drawLink, linkOf } from "./link.ts";
 import { height, isAbove, placesOf, width } from "./places.ts";
 
-const nodeRadius = 40;
+const nodeRadius = 50;
 
 /** Draws a dot that moves from the leader to a follower, to show replication. */
 function drawFlow(from: Place, to: Place, order: number): TemplateResult {
@@ -20,10 +20,10 @@ function drawNode(view: View, node: NodeView, at: Place, leads: boolean): Templa
   const role = roleOf(view, node);
   const { report } = node;
   const term = report && `${terms[report.consensus]} ${termWords(report.term, report.consensus)}`;
-  const outside = isAbove(at) ? -nodeRadius - 11 : nodeRadius + 21;
+  const outside = isAbove(at) ? -nodeRadius - 11 : nodeRadius + 25;
   const drawing = svg`<circle r=${nodeRadius} />
-    <text class="id" y="-1">${node.id}</text>
-    <text class="role" y="16">${role}</text>
+    <text class="id" y="-5">${node.id}</text>
+    <text class="role" y="18">${role}</text>
     ${term ? svg`<text class="term" y=${outside}>${term}</text>` : nothing}`;
   const looks = `node ${role} ${leads ? "leads" : ""}`;
   const place = `translate(${at.x} ${at.y})`;

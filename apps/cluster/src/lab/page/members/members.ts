@@ -39,10 +39,11 @@ function buttons({ lab }: View, { id }: NodeView): TemplateResult {
   const links = isOff
     ? button("Heal", `heal/${id}`, `Heal the links of ${id}`)
     : one("Cut off", "cut", peers > 0);
+  const question = `Remove ${id} from the cluster for good? Edits of the shared text that only ${id} has may be lost.`;
   return html`${one("Kill", "kill", !isDown)}
   ${process === "paused" ? one("Resume", "resume") : one("Pause", "pause", process === "running")}
   ${one(isDown ? "Start" : "Restart", "restart", process !== "starting")}
-  ${isDown ? one("Remove", "remove") : links}`;
+  ${isDown ? button("Remove", `remove/${id}`, `Remove ${id}`, question) : links}`;
 }
 
 function row(view: View, node: NodeView, reached: number, leader: string | undefined): TemplateResult {

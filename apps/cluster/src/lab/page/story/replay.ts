@@ -2,7 +2,7 @@ import { html, nothing, render, type TemplateResult } from "lit-html";
 import type { View } from "../../view/view.ts";
 import { attempt } from "../actions.ts";
 import { count } from "../words.ts";
-import type { Message } from "./messages.ts";
+import { arrivalWords, type Message } from "./messages.ts";
 import { diagramOf, stageOf } from "./scene-drawings.ts";
 import { lastElection, lastMoment, lastWonAt, rumor, type Scene } from "./scenes.ts";
 
@@ -123,7 +123,7 @@ class Replay {
     return html`<ol class="events said">
       ${said.map(
         (one) =>
-          html`<li><time>${(one.sentAt - from).toFixed(1)} ms</time> <span><b>${one.from}</b> to <b>${one.to}</b>: ${one.what}${one.arrivedAt === undefined ? " (not received)" : ""}</span></li>`,
+          html`<li><time>${(one.sentAt - from).toFixed(1)} ms</time> <span><b>${one.from}</b> to <b>${one.to}</b>: ${one.what}${one.arrivedAt === undefined ? ` (${arrivalWords(one)})` : ""}</span></li>`,
       )}
     </ol>`;
   }

@@ -1,13 +1,13 @@
 import type { TemplateResult } from "lit-html";
 import { diagram, type Line } from "../drawing/diagram.ts";
 import { type Flight, stage } from "../drawing/stage.ts";
-import { type Message, relation } from "./messages.ts";
+import { arrivalWords, type Message, relation } from "./messages.ts";
 import { roleAt, type Scene } from "./scenes.ts";
 
 /** Each message is shown for at least this fraction of the scene, because fast messages would otherwise be invisible. */
 const shownLeast = 0.06;
 
-/** A message that has not arrived gets half-way. */
+/** A message without a known arrival gets half-way. */
 const reachOf = ({ arrivedAt }: Message): number => (arrivedAt === undefined ? 0.5 : 1);
 
 /** The nodes with their roles at a point in time, and the messages in transit. */
@@ -33,17 +33,19 @@ export function diagramOf(
   choose: (message: Message) => void,
 ): TemplateResult {
   const lineOf = (message: Message): Line => {
-    const { from, to, kind, what, sentAt, arrivedAt } = message;
-    const took = arrivedAt === undefined ? "not received" : `${(arrivedAt - sentAt).toFixed(1)} ms`;
+    const { from, to, kind, what, sentAt, arrivedAt = sentAt, isLost } = message;
+    const isUnknown = message.arrivedAt === undefined && !isLost;
+    // A late message is still on its way when the diagram ends.
+    const done = arrivedAt > scene.to ? (scene.to - sentAt) / (arrivedAt - sentAt) : 1;
     return {
       from,
       to,
       sentAt,
-      endAt: arrivedAt ?? sentAt,
-      reach: reachOf(message),
-      isLost: arrivedAt === undefined,
-      looks: `${kind} ${chosen ? relation(message, chosen) : ""}`,
-      title: `${from} to ${to}: ${what} (${took})`,
+      endAt: Math.min(arrivedAt, scene.to),
+      reach: done * reachOf(message),
+      isLost,
+      looks: `${kind} ${isUnknown ? "unknown" : ""} ${chosen ? relation(message, chosen) : ""}`,
+      title: `${from} to ${to}: ${what} (${arrivalWords(message)})`,
       choose: () => choose(message),
     };
   };
@@ -55,6 +57,7 @@ export function diagramOf(
     to,
     at,
     lanes,
+    hasKeys: true,
     lines: messages.filter((one) => one.sentAt <= at).map(lineOf),
   });
 }

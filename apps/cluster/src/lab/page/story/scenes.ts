@@ -1,8 +1,8 @@
-import type { TraceEvent } from "../../trace/event.ts";
+import type { ClusterTrace } from "../../trace/event.ts";
 import type { NodeView, View } from "../../view/view.ts";
 import { ask } from "../actions.ts";
 import { leaderOf } from "../words.ts";
-import { burstAround, type Message, messagesOf } from "./messages.ts";
+import { burstAround, endOf, type Message, messagesOf } from "./messages.ts";
 
 /** A node's change to another role. */
 interface RoleChange {
@@ -28,7 +28,7 @@ const rumorMs = 900;
 
 async function messages(query: string): Promise<readonly Message[]> {
   const answer = await ask(`trace?${query}`);
-  return messagesOf(((await answer.json()) as { events: readonly TraceEvent[] }).events);
+  return messagesOf((await answer.json()) as ClusterTrace);
 }
 
 interface Ending {
@@ -43,14 +43,14 @@ function scene(
   shown: readonly Message[],
   { knew, until = 0 }: Ending = {},
 ): Scene {
-  if (shown.length === 0) throw new Error("The nodes have sent no such messages since their start.");
-  const ends = shown.map(({ sentAt, arrivedAt }) => arrivedAt ?? sentAt);
-  const [from, to] = [shown[0]!.sentAt, Math.max(until, ...ends)];
+  if (shown.length === 0) throw new Error("The running nodes have no record of such messages.");
+  const [from, to] = [shown[0]!.sentAt, Math.max(until, endOf(shown))];
   const margin = Math.max(0.5, (to - from) * 0.04);
   const rolesOf = ({ id, report }: NodeView): readonly RoleChange[] =>
     report?.elections ?? (shown.some((one) => one.from === id) ? [] : [{ at: 0, role: "silent" }]);
   const roles = new Map(nodes.map((node) => [node.id, rolesOf(node)]));
-  const ids = nodes.map(({ id }) => id);
+  // A node may have been removed in the meantime.
+  const ids = [...new Set([...nodes.map(({ id }) => id), ...shown.flatMap((one) => [one.from, one.to])])];
   return { title, nodes: ids, messages: shown, from: from - margin, to: to + margin, roles, knew };
 }
 

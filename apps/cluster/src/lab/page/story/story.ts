@@ -23,6 +23,14 @@ let words: TemplateResult | string =
   "Starts a load, kills the leader, replays the election, and checks all calls.";
 let running: AbortController | undefined;
 let pinnedUntil = 0;
+/** The node that the story has killed, until the story starts it again. */
+let killed: string | undefined;
+
+addEventListener("pagehide", () => {
+  if (killed) void fetch(`lab/restart/${killed}`, { method: "POST", keepalive: true }).catch(() => {});
+  killed = undefined;
+  running?.abort();
+});
 
 /** Shows a step, and scrolls to the section in which it happens. */
 function tell(next: Step, sentence: typeof words, section: string): void {
@@ -62,9 +70,10 @@ function checkHealthy({ nodes, lab }: View): void {
 async function replaceLeader(signal: AbortSignal): Promise<string> {
   const old = await until(() => leaderOf(view), "No leader was elected", signal);
   tell("failure", `The leader ${old.id} is killed. The other nodes miss its heartbeats.`, "members");
-  await ask(`lab/kill/${old.id}`, { method: "POST" });
   let result: string;
   try {
+    killed = old.id;
+    await ask(`lab/kill/${old.id}`, { method: "POST" });
     const isNew = (): boolean => (leaderOf(view)?.term ?? 0) > old.term;
     const { id } = await until(() => isNew() && leaderOf(view), "No other leader was elected", signal);
     const killedAt = view.lab!.faults.findLast(({ what }) => what === `kill ${old.id}`)?.at ?? 0;
@@ -76,7 +85,8 @@ async function replaceLeader(signal: AbortSignal): Promise<string> {
     await pause(isStill() ? readMs : playMs + 1_000, signal);
     tell("recovery", `${old.id} starts again, and receives the writes that it has missed.`, "members");
   } finally {
-    void act(`restart/${old.id}`);
+    if (killed) void act(`restart/${killed}`);
+    killed = undefined;
   }
   const wanted = leaderOf(view)?.commitIndex ?? 0;
   const applied = (): number => view.nodes.find(({ id }) => id === old.id)?.report?.appliedIndex ?? -1;
