@@ -429,3 +429,30 @@ inBrowser("the page of a failing simulation opens from a file, and its filter hi
   t.regex((await page.locator(".inspector pre").textContent())!, /note: "<\/script><b>bold<\/b>x{200}"/);
   t.is(await page.getByRole("button", { name: "Drop" }).count(), 0);
 });
+
+inBrowser("Raft's election draws no traffic of clients, and hides the checks of the state", async (t) => {
+  const page = await open(t, `${home}/raft/#story=election`);
+  await button(page, "Caption 6").click();
+  const messages = page.locator(".history .message");
+  await messages.filter({ hasText: "append x=1" }).first().waitFor({ state: "attached" });
+  const shown = await messages.count();
+  await page.getByLabel("state checks").check();
+  await messages.filter({ hasText: "reports on its state machine" }).first().waitFor({ state: "attached" });
+  await page.getByLabel("state checks").uncheck();
+  t.is(await messages.count(), shown);
+  t.notRegex((await messages.allTextContents()).join(), /machine/);
+});
+
+inBrowser("on a phone, the verdict's first line is in view, and a tap shows all of it", async (t) => {
+  const page = await open(t, `${home}/commit/#story=partition`, 360);
+  await seek(page, 31_000);
+  const isInView = (target: Locator): Promise<boolean> =>
+    target.evaluate((element) => {
+      const { x, y, width, height } = element.getBoundingClientRect();
+      return element.contains(document.elementFromPoint(x + width / 2, y + height / 2));
+    });
+  const brief = button(page, /^✗ Textbook 3PC is not atomic/);
+  t.true(await isInView(brief));
+  await brief.tap();
+  t.true(await isInView(page.locator(".verdict")));
+});

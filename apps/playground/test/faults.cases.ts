@@ -20,6 +20,10 @@ test.serial("faults of disks reach Raft's journal [slow]", async (t) => {
     /disk of (n\d) fails to sync[\s\S]*\1 stops itself[\s\S]*\1 starts[\s\S]*confirms the write/,
   );
   t.regex(events, /needs a second for each sync/);
+  t.deepEqual(
+    recording.messages.filter(({ topic }) => topic === "unknown"),
+    [],
+  );
   const { verdict, looks } = recording.frames.at(-1)!;
   t.regex(verdict.text, /is linearizable/);
   t.is(new Set(Object.values(looks).map(({ state }) => JSON.stringify(state.log))).size, 1);

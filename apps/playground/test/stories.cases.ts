@@ -61,6 +61,13 @@ const claims: Record<string, (t: ExecutionContext, at: Caption) => void> = {
     t.true(Object.values(looks).every(({ timer }) => timer!.to >= looks[from]!.timer!.to));
     for (const { role, timer } of Object.values(at(6).looks))
       t.true(role === "leader" ? timer === undefined : timer!.from > sentAt);
+    const refused = at(3).sent.filter(({ what }) => what === "refuses the pre-vote");
+    for (const { to } of refused) t.regex(at(3).text, new RegExp(`pre-vote of ${to}`));
+    t.is(/pre-vote/.test(at(3).text), refused.length > 0);
+    t.false(
+      at(6).sent.some(({ topic }) => topic === "clients"),
+      "the leader receives the only write itself",
+    );
     t.deepEqual(logs(at(4)), [...times(4, "no-op"), "no-op (x=1)"]);
     t.is(logs(at(5)).filter((log) => log === "no-op x=1").length, 1);
     t.deepEqual(logs(at(6)), times(5, "no-op x=1"));
@@ -181,6 +188,17 @@ const claims: Record<string, (t: ExecutionContext, at: Caption) => void> = {
   },
   "commit partition"(t, at) {
     t.true(at(3).verdict.ok);
+    t.deepEqual(
+      steps(
+        at(3),
+        at(3)
+          .text.split(" have committed")[0]!
+          .match(/[ab]\d/g)!
+          .join(" "),
+      ),
+      times(4, "committed"),
+    );
+    t.deepEqual(steps(at(3), "A B"), times(2, "committing"));
     t.deepEqual(steps(at(4), "a1 a3 b1 b3"), ["committed", "aborted", "committed", "prepared"]);
     t.like(at(4).verdict, {
       ok: false,
@@ -276,6 +294,9 @@ const claims: Record<string, (t: ExecutionContext, at: Caption) => void> = {
         .slice(0, 5)
         .filter((share, i) => share > percents(at(1).rows()[method]!)[i]!).length;
     t.deepEqual([gainers(0), gainers(1)], [2, 4]);
+    const { marks, captions } = at.recording;
+    const restart = marks.findLast(({ node, text }) => node === "s3" && /starts/.test(text))!;
+    t.true(restart.at > captions[1]!.at + 1_000, "s3 is still down while the reader looks at its keys");
     t.deepEqual(
       at(3)
         .rows()
@@ -315,7 +336,12 @@ for (const { name: page } of catalog)
     test.serial(`the story ${page} ${story} shows what its captions say`, async (t) => {
       const at = await play(page, story);
       claims[`${page} ${story}`]!(t, at);
-      const { frames, captions } = at.recording;
+      const { frames, captions, messages } = at.recording;
+      t.deepEqual(
+        messages.filter(({ topic }) => topic === "unknown").map(({ what }) => what),
+        [],
+        "the page knows each message",
+      );
       t.is(
         frames.every(({ verdict }) => verdict.ok),
         story !== "partition",

@@ -256,7 +256,7 @@ const partition: Story<State> = {
     d.say('All have voted yes. But the message "prepare to commit" will not reach a3 and b3.');
     await allAre(d, ["a1", "a2", "b1", "b2"], "committed");
     d.say(
-      "On both sides, the other three nodes have committed. a3 and b3 hear nothing, and try to take over.",
+      'a1, a2, b1 and b2 have committed. A and B stay in the state "committing" until all participants confirm. a3 and b3 hear nothing, and try to take over.',
     );
     await allAre(d, ["a3"], "aborted");
     d.say(

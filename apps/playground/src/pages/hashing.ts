@@ -191,8 +191,9 @@ const failure: Story<State> = {
     await d.act("crash", "s3");
     await untilServers(d, 4);
     d.say(
-      "The router has removed s3, and only the keys of s3 have moved. On the ring, its two neighbors get all of them. With rendezvous hashing, each key goes to its second choice, so all servers share the load.",
+      "The router has removed s3, and only the keys of s3 have moved. On the ring, its two neighbors get all of them. With rendezvous hashing, each key goes to its second choice, so all servers share the load. Next, s3 restarts.",
     );
+    await d.wait(3_000);
     await d.act("restart", "s3");
     await untilServers(d, 5);
     d.say(

@@ -15,10 +15,17 @@ const stories: Story<State>[] = [
       d.say(
         `${asked!.from} has waited long enough. It first asks whether it could win (a pre-vote), and then asks for real votes.`,
       );
-      await d.until(() => leaderAmong(d, nodes));
+      const candidates = new Set<string>();
+      await d.until(() => {
+        for (const id of nodes) if (d.state(id).role !== "follower") candidates.add(id);
+        return leaderAmong(d, nodes);
+      });
       const leader = leaderAmong(d, nodes)!;
+      const rivals = [...candidates].filter((id) => id !== leader);
+      const late =
+        rivals.length > 0 ? ` The pre-vote of ${listOf(rivals)} came too late, so the others refuse it.` : "";
       d.say(
-        `${leader} has the votes of a majority, so it leads term ${d.state(leader).term}. Its heartbeats keep the others from starting an election.`,
+        `${leader} has the votes of a majority, so it leads term ${d.state(leader).term}.${late} Heartbeats prevent further elections.`,
       );
       await settled(d, nodes);
       await d.act("write", leader);
@@ -96,7 +103,7 @@ const raft: Setup<Node, State> = {
   ...common,
   name: "raft",
   hint: "Try to make Raft discard an entry. Play until there is a leader. Open it, cut all its links, and write to it at once. Play on, and heal its links when the others have a new leader.",
-  // With this seed, the first election has a single candidate.
+  // With this seed, only one node asks for real votes in the first election.
   seed: 13,
   leaderOutageMs: 10_000,
   groups: [{ nodes }],

@@ -21,9 +21,11 @@ const icon = (name: keyof typeof icons): TemplateResult =>
 const iconButton = (name: keyof typeof icons, label: string, key: string, act: () => void): TemplateResult =>
   html`<button type="button" class="icon" aria-label=${label} title="${label} (${key})" @click=${act}>${icon(name)}</button>`;
 
+const showVerdict = (): void => document.querySelector(".verdict")?.scrollIntoView({ block: "center" });
+
 /** `hint` is shown until the first caption. */
 export function dock(
-  { recording, at, controls, timeOf }: Sight,
+  { recording, frame, at, controls, timeOf }: Sight,
   playback: Playback,
   hint: string,
 ): TemplateResult {
@@ -35,6 +37,7 @@ export function dock(
     html`<button type="button" aria-label="Caption ${i + 1}" aria-current=${i === index} @click=${() => playback.pause(at)}>${i + 1}</button>`;
   return html`<div class="dock">
     ${waitLeft > 0 ? html`<div class="waiting" style="scale: ${waitLeft} 1"></div>` : nothing}
+    <button type="button" class="brief ${frame.verdict.ok ? "good" : "bad"}" @click=${showVerdict}>${frame.verdict.ok ? "✓" : "✗"} ${frame.verdict.text}</button>
     <div class="caption">
       <p aria-live="polite">${captions[index]?.text ?? hint}</p>
       ${controls?.undo ? button("Undo", controls.undo) : nothing}

@@ -20,6 +20,7 @@ export interface State {
   readonly log: readonly { readonly term: number; readonly what: string }[];
 }
 
+const group = "x";
 const columns = 7;
 /** A client gives up before a new leader is elected. Otherwise its node would send the write again, to the new leader. */
 const patience = { timeoutMs: 4_000 };
@@ -62,9 +63,12 @@ function changeOf(before: State, after: Pick<State, "voters" | "oldVoters" | "le
 }
 
 function describe(channel: string, { term, body }: { term: number; body?: OneOf }): Description {
-  if (body === undefined) return { topic: "heartbeats", what: "am I still a member?", body: { term } };
-  const { $case: type, value } = body;
   if (channel.startsWith("placement/")) return { topic: "probes", what: "measures the link" };
+  if (body === undefined)
+    return channel === `raft/${group}`
+      ? { topic: "heartbeats", what: "am I still a member?", body: { term } }
+      : { topic: "unknown", what: `a message on ${channel}` };
+  const { $case: type, value } = body;
   const say = (topic: string, what: string, more = {}): Description => ({
     topic,
     what,
@@ -92,8 +96,27 @@ function describe(channel: string, { term, body }: { term: number; body?: OneOf 
     }
     case "rollCall":
       return say("founding", "roll call: who has data?");
+    case "proposeResponse":
+      return say("clients", "answers the forwarded write");
+    case "readRequest":
+      return say("clients", "asks how far the log is committed, for a read");
+    case "readResponse":
+      return say("clients", "answers the request for a read");
+    case "timeoutNow":
+      return say("elections", "asks the receiver to take over");
+    case "transferRefused":
+      return say("elections", "refuses to take over");
+    case "removed":
+      return say("heartbeats", "you are no longer a member");
+    case "machine":
+      return say("state checks", "reports on its state machine");
+    case "chunk":
+      return say("log", "a part of a snapshot");
+    case "ack":
+      return say("log", "confirms a part of a snapshot");
     default:
-      return say("clients", type.replace(/[A-Z]/g, " $&").toLowerCase());
+      // The tests fail on this topic.
+      return say("unknown", type);
   }
 }
 
@@ -170,7 +193,7 @@ export function createGroup(
     start(host) {
       offsets.set(host.id, host.clock.now() - now());
       return createRaft(host, {
-        group: "x",
+        group,
         voters: founders.includes(host.id) ? founders : [],
         stateMachine: machine(),
         electionTimeoutMs: 5_000,
@@ -279,8 +302,8 @@ export const common = {
   jitterMs: 30,
   fromMs: 4_000,
   toMs: 124_000,
-  topics: ["elections", "heartbeats", "log", "clients", "founding", "probes"],
-  hidden: ["founding", "probes"],
+  topics: ["elections", "heartbeats", "log", "clients", "founding", "probes", "state checks"],
+  hidden: ["founding", "probes", "state checks"],
   hasDisks: true,
   commands: [
     { verb: "write", label: "Write x" },
