@@ -281,6 +281,20 @@ inBrowser("the sum of the balances stays 0 when transfers start again on used ac
   await transfer();
 });
 
+inBrowser("transfers go on after a node is replaced and a first voter is killed", async (t) => {
+  const { page, press, remove, row } = await visit(t);
+  const added = page.waitForResponse(/lab\/add$/, { timeout: 120_000 });
+  await press("Add a node");
+  t.true((await added).ok());
+  await press("Start transfers");
+  await moreTransfers(page, 2);
+  await remove("n3");
+  await moreTransfers(page, 2);
+  await press("Kill n1");
+  await row("n1").locator(".badge.down").waitFor();
+  t.regex(await moreTransfers(page, 6), /was always 0\.00/);
+});
+
 inBrowser("a double click on Delete spares the key that moves under the pointer", async (t) => {
   const { page, button, write } = await visit(t);
   for (const key of ["kept", "deleted"]) await write(key);
