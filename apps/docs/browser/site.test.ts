@@ -75,6 +75,10 @@ needs(
   t.is((await search("backup"))[0], "operations/backup/");
   t.is((await search("cron"))[0], "guides/cron-job/");
   t.true((await search("createStore")).includes("api/store/"));
+  t.is((await search("createRaft"))[0], "api/raft/");
+  t.true((await search("add a Raft member")).slice(0, 4).includes("packages/raft/growing/"));
+  t.not((await search("raft"))[0], "packages/raft/growing/");
+  t.is(await page.locator(".pagefind-ui__result-tag").filter({ visible: true }).count(), 0);
   t.true((await search("electionTimeoutMs")).includes("packages/raft/options/"));
 
   await page.goto(`${home}start/overview/`);
@@ -90,5 +94,13 @@ needs(
       `${path} is too wide`,
     );
   }
+  await page.goto(`${home}concepts/writes/`);
+  const drawing = page.locator('.picture img[src$=".svg"]').first();
+  t.true(
+    await drawing.evaluate((image: HTMLImageElement) => image.width >= Math.max(400, image.naturalWidth)),
+  );
+  t.true(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth));
   t.deepEqual(problems, []);
+  await drawing.click({ position: { x: 50, y: 50 } });
+  await page.waitForURL(/\.svg$/);
 });

@@ -21,6 +21,7 @@ export default defineConfig({
       logo: { src: "./site/icon.svg" },
       social: repository ? [{ icon: "github", label: "Source code", href: repository }] : [],
       sidebar,
+      pagefind: { ranking: { metaWeights: { title: 5, names: 10, keywords: 2 } } },
       customCss: ["./site/style.css"],
       routeMiddleware: "./site/short-menu.js",
       head: [{ tag: "script", attrs: { type: "module" }, content: readFileSync("site/page.js", "utf8") }],

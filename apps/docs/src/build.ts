@@ -96,7 +96,7 @@ export async function withScratch<T>(use: (scratch: string) => Promise<T>): Prom
 export interface Built {
   /** The static files. */
   readonly folder: string;
-  /** Broken links, and pages that are in no menu. */
+  /** Broken links, files without a title, and pages that are in no menu. */
   readonly faults: readonly string[];
 }
 
@@ -110,7 +110,8 @@ export async function buildSite(scratch: string, options: BuildOptions): Promise
   });
   const [{ entryOf }] = await Promise.all([import("./content.ts"), generated]);
 
-  const found = [...writtenPages(), ...apiPages(api)];
+  const untitled: string[] = [];
+  const found = [...writtenPages((fault) => untitled.push(fault)), ...apiPages(api)];
   const pages = [...found, ...listPages(publishedPackages(), found)];
   report?.(`building ${pages.length} pages and the search index`);
   const links = createLinks(pages, options);
@@ -133,5 +134,5 @@ export async function buildSite(scratch: string, options: BuildOptions): Promise
   for (const [copy, path] of links.copies) cpSync(join(root, path), join(folder, copy));
 
   const inNoMenu = unlisted.map((file) => `${file} is in no menu: add it to apps/docs/src/menu.ts`);
-  return { folder, faults: [...inNoMenu, ...links.broken, ...checkSite(folder, base)] };
+  return { folder, faults: [...untitled, ...inNoMenu, ...links.broken, ...checkSite(folder, base)] };
 }

@@ -31,6 +31,22 @@ function weightOf({ slug }: Page): number {
   return /^(start|guides|concepts|operations|reference)\//.test(slug) ? 1.5 : 1;
 }
 
+/** Words that readers search for, and that a page's title lacks. */
+const keywords: Readonly<Record<string, string>> = {
+  "packages/raft/growing": "add or remove a member",
+};
+
+/** Hidden words that raise a page in the search, as `FIELD:WORDS`. site/astro.config.js gives each field its weight. */
+function searchMetaOf({ slug }: Page, headings: readonly Heading[]): string | undefined {
+  if (!slug.startsWith("api/")) return keywords[slug] && `keywords:${keywords[slug]}`;
+  // Many pages mention the functions that start a protocol, so their reference needs help to come first.
+  const names = headings
+    .filter(({ depth }) => depth === 3)
+    .flatMap(({ text }) => /^(?:create|open)[A-Z]\w*(?=\(\)$)/.exec(text) ?? []);
+  // In lower case, Pagefind does not split a name into words.
+  return names.length > 0 ? `names:${names.join(" ").toLowerCase()}` : undefined;
+}
+
 /** The title in search results and in the browser's tab. Many packages have a page "Options". */
 export function fullTitleOf(page: Page): string {
   const [kind, name] = ownerOf(page)?.split("/") ?? [];
@@ -113,6 +129,8 @@ export async function entryOf(page: Page, site: Site): Promise<ContentEntry> {
     hasOwnAnchors: isApi,
   });
   const search = `data-pagefind-weight="${weight}" data-pagefind-meta="title:${title}"`;
+  const words = searchMetaOf(page, headings);
+  const meta = words ? `<span hidden data-pagefind-meta="${escapeHtml(words)}"></span>` : "";
   return {
     id: page.slug,
     data: {
@@ -121,7 +139,7 @@ export async function entryOf(page: Page, site: Site): Promise<ContentEntry> {
       head: [{ tag: "title", content: `${title} | Coterie` }],
       pagefind: weight > 0,
     },
-    html: `${packageLinks(page, site)}<div class="${isApi ? "api" : "prose"}" ${search}>${html}</div>`,
+    html: `${packageLinks(page, site)}<div class="${isApi ? "api" : "prose"}" ${search}>${html}</div>${meta}`,
     headings,
   };
 }

@@ -52,6 +52,15 @@ rules.fence = (tokens, index) => {
   const title = file ? `<figcaption>${escapeHtml(file)}</figcaption>` : "";
   return `<figure class="code not-content">${title}${code}</figure>\n`;
 };
+const plainImage = rules.image!;
+/** A picture links to its file, so that a tap opens it in full size. */
+rules.image = (tokens, index, ...rest) => {
+  const image = plainImage(tokens, index, ...rest);
+  const lastLink = tokens.slice(0, index).findLast(({ type }) => type.startsWith("link_"));
+  const address = String(tokens[index]!.attrGet("src"));
+  if (lastLink?.type === "link_open" || address === "") return image;
+  return `<a class="picture" href="${escapeHtml(address)}">${image}</a>`;
+};
 rules.table_open = () => '<div class="table" tabindex="0"><table>\n';
 rules.table_close = () => "</table></div>\n";
 

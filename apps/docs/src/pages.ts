@@ -28,14 +28,28 @@ export function slugOf(file: string): string {
     .toLowerCase();
 }
 
+const titleLine = /^# (.+)$/m;
+const noTitle = (file: string): string => `${file} has no title. Begin it with a line "# Title".`;
+
 export function pageOf(file: string, markdown: string): Page {
-  const heading = /^# (.+)$/m.exec(markdown)?.[1];
-  if (heading === undefined) throw new Error(`${file} has no title. Begin it with a line "# Title".`);
+  const heading = titleLine.exec(markdown)?.[1];
+  if (heading === undefined) throw new Error(noTitle(file));
   const title = heading.replaceAll(/\[(.*?)\]\(.*?\)/g, "$1").replaceAll(/[`\\]/g, "");
   return { file, slug: slugOf(file), title, markdown };
 }
 
-export const writtenPages = (): Page[] => pageFiles().map((file) => pageOf(file, read(file)));
+/** The pages of the repository. A file without a title, such as a private note, is left out and passed to `onFault`. */
+export function writtenPages(
+  onFault: (fault: string) => void = () => {},
+  files: readonly string[] = pageFiles(),
+): Page[] {
+  return files.flatMap((file) => {
+    const markdown = read(file);
+    if (titleLine.test(markdown)) return [pageOf(file, markdown)];
+    onFault(noTitle(file));
+    return [];
+  });
+}
 
 /** Removes the sections that only repeat a signature or a base type, the rules between sections, and the dashes in empty cells. */
 function withoutRepetitions(markdown: string): string {

@@ -15,7 +15,8 @@ import { listPages, pageOf, writtenPages } from "../src/pages.ts";
 import { filesMatching, publishedPackages, read, repository } from "../src/repository.ts";
 import { serveSite } from "../src/serve.ts";
 
-const written = writtenPages();
+const untitled: string[] = [];
+const written = writtenPages((fault) => untitled.push(fault));
 const pages = [...written, ...listPages(publishedPackages(), written)];
 const rendered = (markdown: string) => render(markdown, { resolve: (href) => href });
 
@@ -33,6 +34,22 @@ test("the API reference has what authors of protocols need, and no plumbing", (t
   for (const name of ["host", "node-kit", "log-engine", "log-engine/contract", "objects/client"])
     t.true(names.includes(`@coterie/${name}`), name);
   t.notRegex(names.join(" "), /\/(internal|remote|face|leader)/);
+});
+
+test("every page has a title, and a file without one is reported and left out", (t) => {
+  t.deepEqual(untitled, []);
+  const faults: string[] = [];
+  const found = writtenPages((fault) => faults.push(fault), ["apps/docs/tsconfig.json", "README.md"]);
+  t.deepEqual(
+    found.map(({ file }) => file),
+    ["README.md"],
+  );
+  t.regex(faults.join(), /^apps\/docs\/tsconfig.json has no title/);
+});
+
+test("a picture links to its file, unless it is in a link", async (t) => {
+  const { html } = await rendered("[![one](a.svg)](b.md) ![two](c.svg)");
+  t.deepEqual(html.match(/href="[^"]*"/g), ['href="b.md"', 'href="c.svg"']);
 });
 
 test("every page is in the menu, and has its own address", (t) => {
