@@ -28,7 +28,7 @@ function weightOf({ slug }: Page): number {
   )
     return 0.3;
   if (slug.startsWith("api/")) return 0.4;
-  return /^(start|guides|concepts|operations|reference)\//.test(slug) ? 1.5 : 1;
+  return /^(start|services|guides|concepts|operations|reference)\//.test(slug) ? 1.5 : 1;
 }
 
 /** Words that readers search for, and that a page's title lacks. */
