@@ -73,6 +73,19 @@ test("each group learns when it loses and finds a peer, also one that was lost b
   t.deepEqual([hosts.channels.size, clock.alarms.size], [0, 0]);
 });
 
+test("a group finds a peer again that has left it while it was lost", async (t) => {
+  const { hosts, clock, groups: a } = await scene();
+  const group = await a.open("g", { voters: ["a", "b"] });
+  await clock.pass(3_000);
+  group.setPeers(["a"]);
+  const b = await groupsOn(hosts.host("b"));
+  await b.open("g", { voters: ["a", "b"] });
+  group.setPeers(["a", "b"]);
+  await clock.pass(300);
+  t.deepEqual(a.told, ["g: b lost", "g: b found"]);
+  await Promise.all([close(a), close(b)]);
+});
+
 test("a host watches a peer that it never hears, although no group sends anything", async (t) => {
   const { clock, groups } = await scene();
   const node = await groups.open("g", {});
