@@ -33,7 +33,7 @@ export async function run(bench: Bench): Promise<void> {
   const followerOf = (leader: string | null): string => voters.find((id) => id !== leader)!;
   const plainLeader = (): Promise<string> => nodes.get(voters[0]!)!.ask({ do: "plain-leader" });
   for (const callers of [64, 1]) {
-    const row = { unit: "calls/s", better: "higher", rounds: 9 } as const;
+    const row = { unit: "calls/s", better: "higher", rounds: 5 } as const;
     await bench.compare({
       ...row,
       case: `a node without a replica, ${callers} callers`,
