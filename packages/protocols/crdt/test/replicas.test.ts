@@ -13,6 +13,7 @@ import "./text/erased-values.cases.ts";
 import "./sequence/large-inputs.cases.ts";
 import "./document/forgetting/epochs.cases.ts";
 import "./undo/undo-conflicts.cases.ts";
+import "./undo/marks.cases.ts";
 import "./document/views/views.cases.ts";
 import "./history/versions.cases.ts";
 import "./document/transactions.cases.ts";

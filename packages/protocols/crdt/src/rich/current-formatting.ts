@@ -1,6 +1,6 @@
 import { firstIndex, getOrCreate } from "../collections.ts";
 import type { Sequence } from "../sequence/sequence.ts";
-import { type Anchor, hasContent, NOTHING } from "./mark.ts";
+import { type Anchor, hasContent, isReceipt, NOTHING } from "./mark.ts";
 import type { AppliedMark, RichUnits } from "./rich-units.ts";
 import { compareMarks, type FormattedRange, type Interval, type MarkId, runsOf } from "./runs.ts";
 
@@ -149,7 +149,7 @@ export class CurrentFormatting {
     units.onMarkRemoved ??= (mark) => this.#remove(mark);
     while (this.#cached.length < units.marks.length) {
       const mark = units.marks[this.#cached.length]!;
-      this.#cached.push(units.isInEffect(mark) ? this.#add(mark) : undefined);
+      this.#cached.push(units.isInEffect(mark) && !isReceipt(mark) ? this.#add(mark) : undefined);
     }
   }
 

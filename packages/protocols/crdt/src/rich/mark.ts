@@ -60,6 +60,13 @@ export const NOTHING: string = canonicalJson(null);
 /** Replaces the value of a removed mark. It is no JSON, so no attribute can have it. */
 export const ERASED = "";
 
+/** The start of the name of a receipt, which is a mark that formats nothing. See `Receipts`. */
+export const RECEIPT = "\0:";
+
+export function isReceipt({ name, value }: Mark): boolean {
+  return value === NOTHING && name.startsWith(RECEIPT);
+}
+
 /**
  * Whether a mark's value is content, such as an address or a comment. Only these marks are removed once they format no
  * character. The others reveal nothing, and still apply to text that is typed concurrently.

@@ -34,3 +34,17 @@ export function union(ranges: readonly (readonly [number, number])[]): [number, 
   }
   return all;
 }
+
+/** The parts of an interval, as [from, to], that none of some ranges covers. */
+export function gapsIn(
+  { from, to }: { readonly from: number; readonly to: number },
+  ranges: readonly (readonly [index: number, length: number])[],
+): [from: number, to: number][] {
+  const gaps: [number, number][] = [];
+  let at = from;
+  for (const [index, length] of [...ranges.toSorted((a, b) => a[0] - b[0]), [to, 0] as const]) {
+    if (at < Math.min(index, to)) gaps.push([at, Math.min(index, to)]);
+    at = Math.max(at, index + length);
+  }
+  return gaps;
+}

@@ -5,7 +5,7 @@ import { frozen } from "../kernel/codec.ts";
 import { TIME_MAX } from "../registers/lww-register.ts";
 import type { Cursor, CursorSide } from "../sequence/cursor.ts";
 import { Engine } from "../sequence/engine.ts";
-import type { ChangeEvent } from "../sequence/events/changes.ts";
+import type { ChangeEvent, ReplacementOf } from "../sequence/events/changes.ts";
 import type { Compression, EncodeOptions } from "../sequence/formats/body.ts";
 import { dropRemoved } from "../sequence/history/time-travel.ts";
 import { INSERT_RIGHT, REMOVE_FORWARD, ROOT } from "../sequence/log.ts";
@@ -35,8 +35,9 @@ import {
   NOTHING,
   toMarks,
 } from "./mark.ts";
-import { layersOf } from "./mark-layers.ts";
-import { insertedRanges, union } from "./ranges.ts";
+import { layersOf, type MarkLayer } from "./mark-layers.ts";
+import { gapsIn, insertedRanges, union } from "./ranges.ts";
+import { Receipts } from "./receipts.ts";
 import { type AppliedMark, RichUnits } from "./rich-units.ts";
 import type { FormattedRange, Interval } from "./runs.ts";
 
@@ -111,12 +112,20 @@ export function decodeRichText(
   return new EngineRichText(Engine.decode(bytes, units, settled), units, settled);
 }
 
+/** Characters that had equal formatting before a mark was added, and the marks with content that it has covered. */
+interface MarkedRun {
+  readonly elements: readonly ElementRange[];
+  readonly attributes: Attributes;
+  readonly below: readonly AppliedMark[];
+}
+
 class EngineRichText extends EngineText implements RichText {
   declare protected readonly content: RichUnits;
   readonly #rules: ReadonlyMap<string, Expand>;
   /** The number of marks that have been reported to listeners. */
   #reportedMarks: number;
   readonly #formatting: CurrentFormatting;
+  readonly #receipts: Receipts;
   /** Whether the current transaction has made an edit, so that it may also remove unused marks. */
   #isEdited = false;
 
@@ -128,6 +137,7 @@ class EngineRichText extends EngineText implements RichText {
     this.#reportedMarks = units.marks.length;
     const snap = (index: number): number => this.snap(index);
     this.#formatting = new CurrentFormatting(engine.sequence, units, snap);
+    this.#receipts = new Receipts(engine.sequence, units);
     this.changes.complete = (event) => this.#complete(event);
   }
 
@@ -379,12 +389,17 @@ class EngineRichText extends EngineText implements RichText {
 
   /** Records the formatting of a range for undo. The range is identified by its elements. */
   #recordFormat(from: number, to: number): void {
-    const before = this.#formatted(from, to);
+    const { sequence, self } = this.engine;
+    const [before, removed] = [this.#formatted(from, to), elementRanges(sequence, from, to)];
     for (const recorder of this.changes.recorders)
       recorder.addInverse((replacementOf) => {
+        // Only a replica that has formatted this text needs receipts.
+        if (this.content.lastOf.some((_, replica) => replica !== self))
+          for (const range of removed)
+            for (const receipt of this.#receipts.marksFor(range, replacementOf)) this.#append(receipt, false);
         for (const { elements, attributes } of before)
           for (const range of elements)
-            for (const [index, length] of visibleRanges(this.engine.sequence, range, replacementOf))
+            for (const [index, length] of visibleRanges(sequence, range, replacementOf))
               this.#setFormat(index, length, toMarks(attributes));
       });
   }
@@ -420,7 +435,13 @@ class EngineRichText extends EngineText implements RichText {
       };
     });
     for (const recorder of this.changes.recorders)
-      recorder.addInverse((replacementOf) => {
+      recorder.addInverse((replacementOf, insertedFrom) => {
+        const made = { ...marks[position]!, value };
+        const isNew = ({ replica, seq, size }: ElementRange): boolean =>
+          replica === self && seq + size > insertedFrom;
+        // Text that the step has inserted has no earlier formatting, so what others have made of it stays as it is.
+        if (!before.some(({ elements }) => elements.some(isNew)))
+          this.#revertInOthersText(made, before, replaced[0]?.value, replacementOf);
         for (const { elements, attributes, below } of before)
           for (const range of elements) {
             const visible = (which: "replacements" | "originals"): [index: number, length: number][] =>
@@ -429,9 +450,52 @@ class EngineRichText extends EngineText implements RichText {
             for (const [index, length] of visible("replacements"))
               this.#setFormat(index, length, toMarks(attributes), [name]);
             for (const [index, length] of visible("originals"))
-              this.#revert(index, index + length, { ...marks[position]!, value }, below);
+              this.#revert(index, index + length, made, below);
           }
       });
+  }
+
+  /**
+   * Undoes a mark in text that other replicas have restored, or typed into the mark, unless they have set another value. If the
+   * mark has replaced a value below another replica's, `replaced` is that value.
+   */
+  #revertInOthersText(
+    made: AppliedMark,
+    before: readonly MarkedRun[],
+    replaced: string | undefined,
+    replacementOf: ReplacementOf,
+  ): void {
+    const { name, value } = made;
+    const copies = before.flatMap(({ elements, attributes }) =>
+      elements
+        .flatMap((range) => this.#receipts.visibleCopies(range, replacementOf))
+        .flatMap(([index, length]) => this.#formatting.ranges(index, index + length))
+        .filter((run) => (toMarks(run.attributes).get(name) ?? NOTHING) === value)
+        .map((run) => ({ ...run, earlier: replaced ?? toMarks(attributes).get(name) ?? NOTHING })),
+    );
+    const known = before
+      .flatMap(({ elements }) => elements)
+      .flatMap((range) => visibleRanges(this.engine.sequence, range, replacementOf));
+    const below = [...new Set(before.flatMap((run) => run.below))];
+    const typed = gapsIn(this.#formatting.intervalOf(made), known).flatMap((gap) =>
+      this.#receipts.typedIn(...gap, made.replica),
+    );
+    for (const [start, count] of typed)
+      for (const { from, to, top, beneath } of this.#layers(start, start + count, made, below))
+        if (top?.replica === made.replica && top.value === value && beneath !== value)
+          this.format(from, to - from, { [name]: JSON.parse(beneath) });
+    for (const { index, length, earlier } of copies)
+      if (earlier !== value) this.format(index, length, { [name]: JSON.parse(earlier) });
+  }
+
+  /** `below` are the marks that were below `made`, whose values may have been erased since. */
+  #layers(from: number, to: number, made: AppliedMark, below: readonly AppliedMark[]): MarkLayer[] {
+    const removed = below.filter((mark) => !this.content.isInEffect(mark));
+    const stack: Interval[] = [
+      ...this.#formatting.stack(made.name, from, to, made),
+      ...removed.map((mark) => this.#formatting.intervalOf(mark)),
+    ];
+    return layersOf(stack, from, to, made, this.engine.sequence.replicas);
   }
 
   /**
@@ -440,12 +504,7 @@ class EngineRichText extends EngineText implements RichText {
    */
   #revert(from: number, to: number, made: AppliedMark, below: readonly AppliedMark[]): void {
     const { name, value, time } = made;
-    const removed = below.filter((mark) => !this.content.isInEffect(mark));
-    const stack: Interval[] = [
-      ...this.#formatting.stack(name, from, to, made),
-      ...removed.map((mark) => this.#formatting.intervalOf(mark)),
-    ];
-    for (const layer of layersOf(stack, from, to, made, this.engine.sequence.replicas)) {
+    for (const layer of this.#layers(from, to, made, below)) {
       const isCovered =
         layer.top !== undefined && layer.top.replica !== made.replica && layer.value !== value;
       if (isCovered) this.#mark(layer.from, layer.to, name, layer.beneath, time, [made]);

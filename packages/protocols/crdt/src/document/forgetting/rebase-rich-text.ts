@@ -1,6 +1,15 @@
 import { seqOf } from "../../rich/anchors.ts";
 import { marksAt, slotsOf } from "../../rich/formatting-at.ts";
-import { type Anchor, digestOf, ERASED, hasContent, type Mark, NOTHING } from "../../rich/mark.ts";
+import {
+  type Anchor,
+  digestOf,
+  ERASED,
+  hasContent,
+  isReceipt,
+  type Mark,
+  NOTHING,
+  RECEIPT,
+} from "../../rich/mark.ts";
 import type { AppliedMark, RichUnits } from "../../rich/rich-units.ts";
 import { eachWinner, type Interval } from "../../rich/runs.ts";
 import type { ElementId } from "../../sequence/content.ts";
@@ -64,9 +73,11 @@ export class RichTextRebase extends Rebase {
     else this.#put(author, this.#rebased(mark));
   }
 
-  #rebased({ name, value, start, end, time, mayBeEmpty, digest }: AppliedMark): Mark {
+  #rebased(mark: AppliedMark): Mark {
+    const { name, value, start, end, time, mayBeEmpty, digest } = mark;
     return {
-      name,
+      // The originals of a receipt may be discarded, and so are the undo steps that need it.
+      name: isReceipt(mark) ? RECEIPT + 0 : name,
       value,
       start: this.#anchor(start, end, false),
       end: this.#anchor(end, start, true),

@@ -18,12 +18,15 @@ export type ChangeListener<Inserted> = (event: ChangeEvent<Inserted>) => void;
 /** Returns the element by which an undo has replaced the given element. If it was not replaced, returns the element itself. */
 export type ReplacementOf = (replica: number, seq: number) => readonly [replica: number, seq: number];
 
+/** Reverts an edit. `insertedFrom` is the first local element that the same step has inserted, or Infinity. */
+export type Revert = (replacementOf: ReplacementOf, insertedFrom: number) => void;
+
 /** Records local edits by the ids of their elements, for undo. */
 export interface Recorder<Inserted> {
   inserted(replica: number, seq: number, size: number, values?: unknown[]): void;
   removing(replica: number, seq: number, size: number, removed: Inserted): void;
   /** Records any other edit. `revert` reverts the edit. */
-  addInverse(revert: (replacementOf: ReplacementOf) => void): void;
+  addInverse(revert: Revert): void;
   /** Called at the end of each transaction. */
   commit(): void;
 }

@@ -1,4 +1,4 @@
-import type { Joinable, ReplacementOf } from "../events/changes.ts";
+import type { Joinable, Revert } from "../events/changes.ts";
 
 export interface Piece<Content> {
   readonly replica: number;
@@ -10,13 +10,16 @@ export interface Piece<Content> {
   readonly values?: unknown[] | undefined;
 }
 
-export interface Inverse {
-  (replacementOf: ReplacementOf): void;
+export interface Inverse extends Revert {
   /** The item of a movable list whose value was replaced, and its new value. */
   readonly replaced?: { readonly replica: number; readonly seq: number; readonly value: unknown };
 }
 
 export type Step<Content> = (Piece<Content> | Inverse)[];
+
+export function isInsertion<Content>(piece: Piece<Content> | Inverse): piece is Piece<Content> {
+  return typeof piece === "object" && piece.removed === undefined;
+}
 
 export function joined<Content>(first: Step<Content>, second: Step<Content>): Step<Content> {
   for (const piece of second) addPiece(first, piece);

@@ -5,7 +5,7 @@ import { InvalidArgumentError } from "../../errors.ts";
 import type { Joinable, Recorder } from "../events/changes.ts";
 import { REMOVE_FORWARD } from "../log.ts";
 import type { Sequence } from "../sequence.ts";
-import { addPiece, type Inverse, joined, type Piece, type Step } from "./step.ts";
+import { addPiece, type Inverse, isInsertion, joined, type Piece, type Step } from "./step.ts";
 import { firstRemoved, placeOf } from "./tombstones.ts";
 
 /** An undo history for local changes. It never reverts changes by other replicas. */
@@ -312,8 +312,10 @@ export class UndoHistory<Content extends Joinable>
     const before = opposite.at(-1);
     this.target.transact(() => {
       const continuations = this.#continuations(step);
+      const insertedFrom = step.find(isInsertion)?.seq ?? Infinity;
       for (const piece of step.toReversed())
-        if (typeof piece === "function") piece((replica, seq) => this.replacementOf(replica, seq));
+        if (typeof piece === "function")
+          piece((replica, seq) => this.replacementOf(replica, seq), insertedFrom);
         else if (piece.removed === undefined) this.#removeAgain(piece);
         else this.#insertAgain(piece, piece.removed, continuations.has(piece));
     });
