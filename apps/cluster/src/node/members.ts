@@ -24,6 +24,8 @@ export interface MembersChange {
   /** Whether to make the change even if no majority would be reachable afterwards. */
   readonly force: boolean;
   readonly timeoutMs: number;
+  /** Whether a former leader has got this request, and may have carried it out. */
+  readonly isRepeat?: boolean;
 }
 
 type Request = { readonly list: true } | { readonly change: MembersChange };
@@ -91,9 +93,16 @@ export class Members implements Disposable {
     const { leader } = this.#log.status();
     if (leader === null)
       throw new StoreUnavailableError("This node knows of no leader at the moment.", false);
+    const deadline = this.#host.clock.now() + timeoutMs;
+    const replaced = new AbortController();
+    const unlisten = this.#log.on("role", (event) => {
+      if (event.leader !== null && event.leader !== leader) replaced.abort();
+    });
     const answer = await this.#calls
-      .call(leader, method, request, { timeoutMs: timeoutMs + graceMs, retryMs })
+      .call(leader, method, request, { timeoutMs: timeoutMs + graceMs, retryMs, signal: replaced.signal })
+      .finally(unlisten)
       .catch((error: Error) => {
+        if (replaced.signal.aborted) return undefined;
         if (!(error instanceof CallTimeoutError || error instanceof UnreachableError)) throw error;
         throw new StoreUnavailableError(
           `The leader, ${leader}, did not answer in time.`,
@@ -101,9 +110,22 @@ export class Members implements Disposable {
           { cause: error },
         );
       });
+    if (answer === undefined) return this.#askAgain(request, deadline - this.#host.clock.now());
     if ("members" in answer) return answer.members;
     const { code, message, again, mayHaveHappened } = answer.refusal;
     throw again ? new StoreUnavailableError(message, mayHaveHappened) : new MembersError(code, message);
+  }
+
+  /** Asks the new leader, because the former one may never answer. */
+  async #askAgain(request: Request, leftMs: number): Promise<readonly MemberView[]> {
+    const timeoutMs = Math.max(1, Math.ceil(leftMs));
+    if ("list" in request) return this.#ask(request, timeoutMs);
+    try {
+      return await this.#ask({ change: { ...request.change, timeoutMs, isRepeat: true } }, timeoutMs);
+    } catch (error) {
+      if (!(error instanceof StoreUnavailableError)) throw error;
+      throw new StoreUnavailableError(error.message, true, { cause: error });
+    }
   }
 
   async #answer(request: Request): Promise<Answer> {
@@ -127,14 +149,14 @@ export class Members implements Disposable {
     if (![...voters, ...learners].includes(id)) this.#gossip.remove?.(id);
   }
 
-  async #carryOut({ joining, leaving, address, force, timeoutMs }: MembersChange): Promise<void> {
+  async #carryOut({ joining, leaving, address, force, timeoutMs, isRepeat }: MembersChange): Promise<void> {
     const { voters, learners } = this.#log.status();
     const all = [...voters, ...learners];
     const make = (change: MemberChange, at?: string): Promise<void> =>
       changeMembers(this.#log, change, { timeoutMs, force, addressOf: () => at });
     if (leaving !== undefined && !all.includes(leaving)) {
       // The request is a retry, and the change has already been made.
-      if (joining !== undefined && voters.includes(joining)) return;
+      if (joining === undefined ? isRepeat : voters.includes(joining)) return;
       throw new MembersError(
         "UNKNOWN_MEMBER",
         `${leaving} is not a member. The members are ${all.join(", ")}.`,

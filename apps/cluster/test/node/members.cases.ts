@@ -2,6 +2,7 @@ import { StoreClient } from "@coterie/server/internal";
 import { temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { add, members, remove } from "../../../../packages/servers/server/src/commands/nodes/members.ts";
+import { withLinkFaults } from "../../src/lab/node/link-faults.ts";
 import { layOut } from "../../src/lab/supervisor/layout.ts";
 import { startNode } from "../../src/node/node.ts";
 import { consensus } from "../support/consensus.ts";
@@ -18,14 +19,19 @@ async function layOutFive(t: ExecutionContext) {
   const nodes = new Map(
     all.map((settings) => [settings.id, { ...settings, voters: first.includes(settings) ? voters : [] }]),
   );
+  const muted = new Set();
   const start = async (...ids: string[]): Promise<void> => {
-    for (const id of ids) running.set(id, await startNode(nodes.get(id)!, quiet));
+    for (const id of ids) {
+      const wrapHost = (host) => withLinkFaults(host, { isCut: () => muted.has(id), delayMs: () => 0 });
+      const open = async () => new AsyncDisposableStack();
+      running.set(id, await startNode(nodes.get(id)!, quiet, { wrapHost, open }));
+    }
   };
   const stop = async (id: string): Promise<void> => {
     await running.get(id)![Symbol.asyncDispose]();
     running.delete(id);
   };
-  return { start, stop, url: (id: string): string => urlOf(nodes.get(id)!), nodes: first.map(urlOf) };
+  return { start, stop, muted, url: (id: string): string => urlOf(nodes.get(id)!), nodes: first.map(urlOf) };
 }
 
 const readiness = async (url: string): Promise<string> => {
@@ -67,6 +73,21 @@ test.serial("members are listed, added, replaced and removed while the cluster s
     message: /n9 is not a member\. The members are n1, n3, n5/,
   });
   await client.put("key", "two");
+});
+
+test.serial("a leader that has just failed is removed by its successor [slow]", async (t) => {
+  t.timeout(300_000);
+  const { start, muted, url, nodes } = await layOutFive(t);
+  await start("n1", "n2", "n3");
+  await new StoreClient(nodes, { timeoutMs: 60_000 }).put("key", "one");
+  const leader = (await members(nodes)).match(/(n\d) .*leader/)![1]!;
+  const other = leader === "n1" ? "n2" : "n1";
+  muted.add(leader);
+  const left = await new StoreClient([url(other)], { timeoutMs: 60_000 }).removeMember(leader);
+  t.deepEqual(
+    left.map(({ id }) => id),
+    ["n1", "n2", "n3"].filter((id) => id !== leader),
+  );
 });
 
 test.serial("a change without a reachable majority afterwards is rejected [slow]", async (t) => {

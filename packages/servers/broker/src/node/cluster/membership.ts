@@ -105,7 +105,7 @@ export class Membership implements Disposable {
     for (;;)
       try {
         const leader = this.#member.status().leader ?? this.#host.id;
-        return await this.#rpc.call(leader, removeCall, id, deadline.rest());
+        return await this.#rpc.call(leader, removeCall, id, { ...deadline.rest(), silenceMs: applyMs });
       } catch {
         await deadline.pause(
           `The removal of ${id} was not confirmed. It needs a majority of the nodes.`,
