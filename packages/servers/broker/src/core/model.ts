@@ -126,7 +126,7 @@ export interface ClientOutput {
 }
 
 /** A delivery from a queue also has `returns`. */
-export type Content = Pick<Message, "properties" | "body"> & Partial<Pick<Message, "returns">>;
+export type Content = Pick<Message, "properties" | "body"> & Partial<Pick<Message, "returns" | "position">>;
 
 /** The number of bytes that a delivery adds to `Connection.unsent`. */
 export function costOf({ properties, body }: Content): number {

@@ -23,6 +23,11 @@ import { bindingKeyOf, isTopicName } from "./topics.ts";
 const unackedMax = 128;
 const subscriptionsMax = 1_000;
 const packetIdMax = 65_535;
+/**
+ * A message's packet identifier is its position in the queue plus this argument of the queue, so a resumed session keeps it
+ * (MQTT-4.4.0-1). The argument is random, because some clients send the PUBACKs of an ended session in the next one.
+ */
+const offsetArgument = "x-mqtt-packet-id-offset";
 
 const classic: [string, Value] = ["x-queue-type", "classic"];
 /** A client that does not read its messages with QoS 0 loses the oldest ones, so that it cannot fill the disk. */
@@ -30,6 +35,12 @@ const queueArguments: Readonly<Record<Qos, Table>> = {
   0: new Map([classic, ["x-max-length", 100_000], ["x-max-length-bytes", 268_435_456]]),
   1: new Map([classic]),
 };
+
+interface Delivery {
+  readonly tag: number;
+  /** Undefined if the client must not get the message. */
+  readonly packet: IPublishPacket | undefined;
+}
 
 /** Handles a client's subscriptions, and delivers the messages of its session's queues. */
 export class Subscriber {
@@ -42,7 +53,9 @@ export class Subscriber {
   readonly #answers: Packet[] = [];
   /** Delivery tags by packet identifier. */
   readonly #unacked: Map<number, number> = new Map();
-  #packetId: number;
+  /** Messages of the QoS 1 queue, of which the first waits for its packet identifier. They count as unacknowledged. */
+  readonly #unsent: Delivery[] = [];
+  #offset: number;
 
   /** `isTemporary`: the session ends with the connection. */
   constructor(
@@ -55,8 +68,7 @@ export class Subscriber {
     this.#link = link;
     this.#clientId = clientId;
     this.#isTemporary = isTemporary;
-    // A late PUBACK for the previous connection must not match a message of this one.
-    this.#packetId = random.uint32() % packetIdMax;
+    this.#offset = random.uint32() % packetIdMax;
     link.call("basic.qos", { size: 0, count: Math.min(receiveMax, unackedMax), global: false });
   }
 
@@ -65,6 +77,7 @@ export class Subscriber {
     for (const qos of qosLevels) {
       const queue = vhost.queues.get(subscriptionQueue(this.#clientId, qos));
       if (queue === undefined) continue;
+      if (qos === 1) this.#offset = offsetOf(queue.flags.arguments);
       for (const binding of queue.incoming)
         if (binding.source.name === mqttExchange) this.#subscriptions.add(subscriptionOf(binding, qos));
       this.#consume(qos);
@@ -137,7 +150,9 @@ export class Subscriber {
       exclusive: this.#isTemporary,
       autoDelete: false,
     };
-    this.#link.call("queue.declare", { queue, ...flags, nowait: true, arguments: queueArguments[qos] });
+    const table = new Map(queueArguments[qos]);
+    if (qos === 1) table.set(offsetArgument, this.#offset);
+    this.#link.call("queue.declare", { queue, ...flags, nowait: true, arguments: table });
     this.#consume(qos);
   }
 
@@ -177,15 +192,26 @@ export class Subscriber {
   }
 
   deliver({ consumer, tag, key, redelivered }: Arguments<"basic.deliver">, content: Content): void {
-    const link = this.#link;
     const queueQos = consumer === "qos0" ? 0 : 1;
     const packet = this.#packetOf(key, queueQos, content);
-    if (packet?.qos === 1) Object.assign(packet, { messageId: this.#nextPacketId(), dup: redelivered });
-    const isRefused = packet !== undefined && !(isTopicName(packet.topic) && link.write(packet));
-    if (queueQos === 0) return;
-    if (isRefused) link.call("basic.reject", { tag, requeue: false });
-    else if (packet?.messageId === undefined) link.call("basic.ack", { tag, multiple: false });
-    else this.#unacked.set(packet.messageId, tag);
+    if (queueQos === 0) return void (packet && this.#write(packet));
+    const messageId = ((this.#offset + content.position! - 1) % packetIdMax) + 1;
+    if (packet?.qos === 1) Object.assign(packet, { messageId, dup: redelivered });
+    this.#unsent.push({ tag, packet });
+    this.#sendUnsent();
+  }
+
+  #write(packet: IPublishPacket): boolean {
+    return isTopicName(packet.topic) && this.#link.write(packet);
+  }
+
+  #sendUnsent(): void {
+    while (this.#unsent.length > 0 && !this.#unacked.has(this.#unsent[0]!.packet?.messageId ?? 0)) {
+      const { tag, packet } = this.#unsent.shift()!;
+      if (packet && !this.#write(packet)) this.#link.call("basic.reject", { tag, requeue: false });
+      else if (packet?.messageId === undefined) this.#link.call("basic.ack", { tag, multiple: false });
+      else this.#unacked.set(packet.messageId, tag);
+    }
   }
 
   /** Undefined if MQTT's rules exclude a message that the exchange has routed to the queue. */
@@ -217,19 +243,20 @@ export class Subscriber {
     return packet;
   }
 
-  #nextPacketId(): number {
-    do this.#packetId = (this.#packetId % packetIdMax) + 1;
-    while (this.#unacked.has(this.#packetId));
-    return this.#packetId;
-  }
-
   /** Unknown identifiers are ignored, because a client may acknowledge a message of its previous connection. */
   acknowledge(packetId: number): void {
     const tag = this.#unacked.get(packetId);
     if (tag === undefined) return;
     this.#unacked.delete(packetId);
     this.#link.call("basic.ack", { tag, multiple: false });
+    this.#sendUnsent();
   }
+}
+
+/** An operator may have declared the queue, with any arguments. */
+function offsetOf(table: Table): number {
+  const offset = table.get(offsetArgument);
+  return typeof offset === "number" ? (offset >>> 0) % packetIdMax : 0;
 }
 
 function checkRequest(packetId: number, filters: number): void {

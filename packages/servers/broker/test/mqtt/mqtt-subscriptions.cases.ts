@@ -197,20 +197,29 @@ test("a session that its queue belongs to is resumed, and ignores bindings of ot
   t.is(node.queue(queue), undefined, "a clean start deletes a queue without a session");
 });
 
-test("a late PUBACK for the previous connection does not acknowledge another message", async (t) => {
+const idsOf = (packets) => packets.map(({ payload, messageId }) => [`${payload}`, messageId]);
+
+test("a message keeps its packet identifier in a resumed session, so a late PUBACK acknowledges no other", async (t) => {
   const node = await HeldNode.start();
   const [client, sender] = [await node.mqtt("c", lasting), await node.mqtt("o")];
   await client.ask(filter("a"));
   for (const messageId of [1, 2, 3])
-    await sender.ask({ cmd: "publish", topic: "a", payload: "x", qos: 1, messageId });
-  const [first, second] = await client.ask();
+    await sender.ask({ cmd: "publish", topic: "a", payload: `${messageId}`, qos: 1, messageId });
+  const [first, second, third] = await client.ask();
   await client.ask({ cmd: "puback", messageId: first.messageId });
   const again = await node.mqtt("c", lasting);
-  await again.ask({ cmd: "puback", messageId: second.messageId });
-  t.is(node.server.metrics().held, 2);
+  t.deepEqual(idsOf(await again.ask()), idsOf([second, third]));
+  await again.ask(...[first, second, second].map(({ messageId }) => ({ cmd: "puback", messageId })));
+  t.deepEqual(idsOf(await (await node.mqtt("c", lasting)).ask()), idsOf([third]));
+
+  const clean = await node.mqtt("c", { ...lasting, clean: true });
+  await clean.ask(filter("a"));
+  await sender.ask({ cmd: "publish", topic: "a", payload: "4", qos: 1, messageId: 4 });
+  await clean.ask({ cmd: "puback", messageId: first.messageId });
+  t.is(node.server.metrics().held, 1, "a new session begins at another identifier");
 });
 
-test("packet identifiers wrap around, and skip those of unacknowledged messages", (t) => {
+test("packet identifiers wrap around, and messages wait in order for one that is still in use", (t) => {
   const [ids, acknowledged] = [[], []];
   const link = {
     write: ({ messageId }) => ids.push(messageId) > 0,
@@ -218,18 +227,17 @@ test("packet identifiers wrap around, and skip those of unacknowledged messages"
   };
   const subscriber = new Subscriber(link, "c", true, { uint32: () => 0 });
   const content = { properties: writeProperties({ deliveryMode: 2 }), body: Buffer.alloc(0) };
-  for (let tag = 1; tag <= 65_537; tag++) {
-    subscriber.deliver({ consumer: "qos1", tag, key: "t", redelivered: false }, content);
+  for (let tag = 1; tag <= 65_538; tag++) {
+    subscriber.deliver(
+      { consumer: "qos1", tag, key: "t", redelivered: false },
+      { ...content, position: tag },
+    );
     if (tag !== 2) subscriber.acknowledge(ids.at(-1));
   }
-  subscriber.acknowledge(2);
-  t.deepEqual(
-    [ids.slice(-3), acknowledged.slice(-3)],
-    [
-      [65_535, 1, 3],
-      [65_536, 65_537, 2],
-    ],
-  );
+  t.deepEqual(ids.slice(-2), [65_535, 1]);
+  for (const id of [2, 2, 3]) subscriber.acknowledge(id);
+  t.deepEqual(ids.slice(-3), [1, 2, 3]);
+  t.deepEqual(acknowledged.slice(-4), [65_536, 2, 65_537, 65_538]);
 });
 
 const plain = ({ userProperties, ...others }) => ({

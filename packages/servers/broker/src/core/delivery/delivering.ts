@@ -118,6 +118,6 @@ export function contentOf({ rules }: State, queue: Queue, message: Message): Con
   const header = isStream
     ? (["x-stream-offset", BigInt(message.position - 1)] as const)
     : (["x-delivery-count", countValue(rules, message.returns)] as const);
-  const { properties, body, returns } = message;
-  return { properties: edited(rules, properties, { headers: [header] }), body, returns };
+  const { properties, body, returns, position } = message;
+  return { properties: edited(rules, properties, { headers: [header] }), body, returns, position };
 }
