@@ -296,11 +296,12 @@ class Advance {
   /** Stores the outcomes of attempts that the function cannot take. Only this process knows them. */
   async #keep(ended: readonly Ready[]): Promise<void> {
     let [count, bytes] = [0, 0];
-    for (const { step, at, read } of ended) {
+    for (const { step, at, read, take } of ended) {
       if (step.kind !== "step" || step.report) continue;
       if (count++ >= turnsPerCallMax || bytes >= bytesPerCallMax) return this.#continueInNextCall();
       const outcome = await read();
       step.report = { item: this.#object.items.add(outcome), at };
+      if (!outcome.error) take?.();
       bytes += Buffer.byteLength(encode(outcome, "The history"));
     }
   }

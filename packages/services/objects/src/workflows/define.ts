@@ -20,6 +20,7 @@ import {
   type Address,
   addToStream,
   awaitsCancellation,
+  endStream,
   type HistoryItem,
   hasEnded,
   type Outcome,
@@ -30,6 +31,7 @@ import {
   stepAt,
   tellParent,
   ticketOf,
+  type Written,
 } from "./state.ts";
 import { backOff } from "./steps/attempts.ts";
 import { noteStopped } from "./steps/stopping.ts";
@@ -121,7 +123,7 @@ function internalMethods(workflow: Workflow, driver: Driver): RunMethods {
       }
       await cancel(object, driver, orphanedText, isNew);
     },
-    async _report(object, address: Address, outcome: Outcome, taskId?: number) {
+    async _report(object, address: Address, outcome: Outcome, taskId?: number | null, written?: Written) {
       const { run } = object.state;
       const step = stepAt(object, address);
       if (run?.key === address.runKey && noteStopped(object, address.step, outcome))
@@ -133,6 +135,7 @@ function internalMethods(workflow: Workflow, driver: Driver): RunMethods {
       if (outcome.error && awaitsCancellation(run!, step)) step.stop ??= "asked";
       step.report = { item: object.items.add(outcome), at: object.now };
       if (typeof taskId === "number") step.taskId = taskId;
+      if (written) endStream(object, step, written);
       // The result may be that of the attempt which has parked the run.
       if (step.kind === "step") object.state.run!.isParked = undefined;
       await advance(object, workflow);
@@ -146,10 +149,10 @@ function internalMethods(workflow: Workflow, driver: Driver): RunMethods {
       await advance(object, workflow);
       return true;
     },
-    /** Ignores a batch that is repeated, or whose attempt was replaced. */
+    /** Ignores a batch that is repeated, or whose attempt was replaced or overtaken by an earlier one. */
     _write(object, address: Address, attempt: number, batch: number, chunks: readonly unknown[]) {
       const step = stepAt(object, address);
-      if (step?.attempts !== attempt || batch !== (step.batches ?? 0) + 1) return;
+      if (step?.attempts !== attempt || step.report || batch !== (step.batches ?? 0) + 1) return;
       step.batches = batch;
       addToStream(object, [{ step: step.name, stepNumber: step.number, chunks }]);
     },

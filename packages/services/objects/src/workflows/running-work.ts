@@ -1,18 +1,18 @@
 import { errorText, withoutContext } from "@coterie/node-kit";
 import { InterruptedError, type Runtime, runtimeOf } from "../core/runtime.ts";
 import type { Objects } from "../definition.ts";
-import type { Ending, RunObject } from "./state.ts";
+import type { Ending, RunObject, Written } from "./state.ts";
 
 export interface JobOptions {
-  /** The number of a step's attempt. */
-  readonly attempt?: number;
+  /** For a step's attempt: its number, and what it has written so far. */
+  readonly written?: Written;
   /** Called when the job is over. `left` is what the run could not store on this node. */
   readonly onOver?: (left: Ending | "interrupted" | undefined, objects: Objects) => Promise<unknown>;
 }
 
 export class Job {
   readonly createdAt: number;
-  readonly attempt: number | undefined;
+  readonly written: Written | undefined;
   hasStarted = false;
   /** Whether the work has started and not returned, even if it was abandoned. */
   isWorking = false;
@@ -22,9 +22,9 @@ export class Job {
   readonly signal: AbortSignal = this.#controller.signal;
   #stopWaiting: (() => void) | undefined;
 
-  constructor(createdAt: number, attempt: number | undefined) {
+  constructor(createdAt: number, written: Written | undefined) {
     this.createdAt = createdAt;
-    this.attempt = attempt;
+    this.written = written;
   }
 
   /** Resolves with undefined after `abandon`. Work that ignores its signal must not keep the object awake. */
@@ -90,9 +90,9 @@ export class Jobs {
     object: RunObject,
     key: string,
     work: (signal: AbortSignal, objects: Objects) => unknown,
-    { attempt, onOver }: JobOptions = {},
+    { written, onOver }: JobOptions = {},
   ): void {
-    const job = new Job(object.now, attempt);
+    const job = new Job(object.now, written);
     const { resume } = runtimeOf(object);
     this.#drop(key, this.#jobs.get(key));
     this.#jobs.set(key, job);

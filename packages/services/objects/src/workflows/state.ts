@@ -109,7 +109,7 @@ export interface Ready {
   readonly step: OpenStep;
   readonly at: number;
   read(): Outcome | Promise<Outcome>;
-  /** Called once the function has taken the outcome. */
+  /** Called once the function has taken the outcome, or the run has stored a result for it. */
   take?(): void;
   /** The start of the child or job was refused. */
   readonly isRefused?: true;
@@ -247,13 +247,19 @@ export interface Turn {
   readonly hasEnded?: true | undefined;
 }
 
-/** A part of the run's stream: the chunks of a step, or the start of an attempt that replaces them. A broadcast is a list of them. */
+/** A part of the run's stream: the chunks of a step, the start of an attempt that replaces them, or a gap. A broadcast is a list of them. */
 export type Output = {
   readonly step: string;
   readonly stepNumber: number;
   /** In the first output of a broadcast: tells it from a broadcast with the same number that a restore has lost. */
   readonly mark?: string;
-} & ({ readonly chunks: readonly unknown[] } | { readonly attempt: number });
+} & ({ readonly chunks: readonly unknown[] } | { readonly attempt: number } | { readonly isGap: true });
+
+/** How many batches of chunks an attempt has sent. */
+export interface Written {
+  readonly attempt: number;
+  batches: number;
+}
 
 export type HistoryItem = Turn | Outcome;
 export type StoredRun = { run: RunState | null };
@@ -290,6 +296,18 @@ export function addToStream(object: RunObject, outputs: readonly Output[]): void
   const mark = drawKey(object.objects.host.random).slice(0, 8);
   // The declared type of a run's broadcasts has only its status.
   object.broadcast(outputs.with(0, { ...outputs[0]!, mark }) as never);
+}
+
+/**
+ * Call this when a step gets the result of an attempt. If that attempt was taken for lost, the stream may have the chunks of a later
+ * one instead of its own.
+ */
+export function endStream(object: RunObject, step: OpenStep, { attempt, batches }: Written): void {
+  if (attempt === step.attempts && batches === (step.batches ?? 0)) return;
+  const about = { step: step.name, stepNumber: step.number };
+  const outputs: Output[] = step.batches ? [{ ...about, attempt }] : [];
+  if (batches > 0) outputs.push({ ...about, isGap: true });
+  addToStream(object, outputs);
 }
 
 export const ticketOf = (run: RunState, slot: number): string => `${run.key}.${slot}`;

@@ -2,7 +2,7 @@
 import test from "ava";
 import { defineObject } from "../../src/index.ts";
 import { defineWorkflow } from "../../src/workflows/index.ts";
-import { resultOf, runsById } from "../support/runs.ts";
+import { resultOf, runsById, streamOf } from "../support/runs.ts";
 import { cluster, sleep } from "../support/world.ts";
 
 const names = Array.from({ length: 10 }, (_, i) => `${i}`);
@@ -65,6 +65,39 @@ test("mistakes: the result of a step that has blocked its process for longer tha
   t.is(new Set(began).size, 2);
   t.is(began.length, 2);
 });
+
+for (const [writers, expected] of [
+  [[], []],
+  [[1], ["chunk", "restart", "gap"]],
+  [[2], ["chunk", "restart"]],
+  [
+    [1, 2],
+    ["chunk", "restart", "chunk", "restart", "gap"],
+  ],
+] as [number[], string[]][])
+  test(`mistakes: if a replaced attempt wins, its stream shows what is missing, with chunks from attempts [${writers}]`, async (t) => {
+    const nodes = await cluster((host) => {
+      const render = async ({ attempt, write }) => {
+        if (writers.includes(attempt)) write("begun");
+        await sleep(host, attempt === 1 ? 500 : 60_000);
+        nodes.world.at(nodes.world.now, () => nodes.world.pause(host.id));
+        nodes.world.at(nodes.world.now + 10_000, () => nodes.world.resume(host.id));
+        await sleep(host, 1);
+        return attempt;
+      };
+      return host.id === "n1"
+        ? ({} as never)
+        : { flow: defineWorkflow({ run: (run) => run.step("render", render) }) };
+    });
+    nodes.begin("n1", (objects) => objects.call("flow", "1", "start"));
+    await nodes.world.runFor(30_000);
+    t.like(await nodes.call("n1", "flow", "1", "inspect"), { status: "completed", result: 1 });
+    const events = await nodes.ask("n2", (objects) => Array.fromAsync(streamOf(objects, "flow", "1")));
+    t.deepEqual(
+      events.map(({ type }) => type),
+      expected,
+    );
+  });
 
 test("mistakes: an alarm that ends its process is parked, and the alarms beside it run", async (t) => {
   let crashes = 0;

@@ -126,14 +126,16 @@ async function* follow(
   }
 }
 
-type Unplaced = OfStep & ({ type: "chunk"; value: unknown } | { type: "restart"; attempt: number });
+type Unplaced =
+  (OfStep & ({ type: "chunk"; value: unknown } | { type: "restart"; attempt: number })) | { type: "gap" };
 
 export function eventsOf(outputs: readonly Output[]): Unplaced[] {
-  return outputs.flatMap(({ step, stepNumber, ...output }): Unplaced[] =>
-    "chunks" in output
-      ? output.chunks.map((value) => ({ type: "chunk", value, step, stepNumber }))
-      : [{ type: "restart", attempt: output.attempt, step, stepNumber }],
-  );
+  return outputs.flatMap(({ step, stepNumber, ...output }): Unplaced[] => {
+    if ("chunks" in output) return output.chunks.map((value) => ({ type: "chunk", value, step, stepNumber }));
+    return [
+      "isGap" in output ? { type: "gap" } : { type: "restart", attempt: output.attempt, step, stepNumber },
+    ];
+  });
 }
 
 /** The reader outlasts a failover, even if a single read does not. */

@@ -11,6 +11,7 @@ import type { Job, JobOptions, Jobs } from "../running-work.ts";
 import {
   addressOf,
   aliasOf,
+  endStream,
   jobKeyOf,
   type OpenStep,
   type Output,
@@ -92,7 +93,7 @@ export class Attempts {
   /** The job of the step's latest attempt, if this node has it. */
   jobOf(step: OpenStep): Job | undefined {
     const job = this.#jobs.get(jobKeyOf(this.#run, step));
-    return job?.attempt === step.attempts ? job : undefined;
+    return job?.written?.attempt === step.attempts ? job : undefined;
   }
 
   /** An attempt that was taken for lost may still end, for instance after it has blocked its process. Its result counts. */
@@ -108,7 +109,11 @@ export class Attempts {
   /** Tells whether the step can end. If an attempt has failed and may be repeated, it plans the retry. */
   check(step: OpenStep, { options }: StepCommand): Ready | undefined {
     const result = this.#resultOf(step);
-    if (result) return { step, at: result.at, read: () => ({ value: result.value }) };
+    if (result) {
+      const { written } = this.#jobs.get(jobKeyOf(this.#run, step))!;
+      const take = (): void => endStream(this.#object, step, written!);
+      return { step, at: result.at, read: () => ({ value: result.value }), take };
+    }
     const job = this.jobOf(step);
     if (job === undefined || step.state === "backing-off") return undefined;
     if (job.ending === undefined && step.until !== undefined && step.until <= this.#now) {
@@ -179,6 +184,7 @@ export class Attempts {
         failures + 1 >= attemptsMax ||
         (failure !== undefined &&
           isFinal(failure.thrown, delayOf(signal, failure.thrown, { attempt, failures }, retryAfterMs)));
+    const written = { attempt, batches: 0 };
     let endIsolation: (() => void) | undefined;
     const work = async (signal: AbortSignal, objects: Objects): Promise<unknown> => {
       if (isSuspect) {
@@ -198,7 +204,7 @@ export class Attempts {
           signal,
           isLast: isLastOf(signal),
         };
-        const given = { idempotencyKey: key, attempt, signal, objects, address, firstAt, onKeyRead };
+        const given = { idempotencyKey: key, attempt, signal, objects, address, firstAt, onKeyRead, written };
         const value = await runAttempt(given, (context) =>
           runStep(objects.host, watched, parts, () => command.work(context)),
         );
@@ -213,9 +219,10 @@ export class Attempts {
     const onOver: JobOptions["onOver"] = async (left, objects) => {
       endIsolation?.();
       if (left === "interrupted") await objects.call(type, id, "_interrupted", [address, attempt]);
-      else if (left && "value" in left) await objects.call(type, id, "_report", [address, left]);
+      else if (left && "value" in left)
+        await objects.call(type, id, "_report", [address, left, null, written]);
     };
-    this.#jobs.start(this.#object, jobKeyOf(this.#run, step), work, { attempt, onOver });
+    this.#jobs.start(this.#object, jobKeyOf(this.#run, step), work, { written, onOver });
   }
 }
 

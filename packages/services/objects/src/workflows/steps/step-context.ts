@@ -7,7 +7,7 @@ import { isNamed } from "../../core/error-names.ts";
 import { decode, encodePart } from "../../core/values/json.ts";
 import type { CallOptions, Objects } from "../../definition.ts";
 import { durationMsMax } from "../limits.ts";
-import type { Address } from "../state.ts";
+import type { Address, Written } from "../state.ts";
 import type { WorkflowStep } from "../types.ts";
 
 /** Ends an attempt without a failure. It never reaches the workflow's function. */
@@ -23,6 +23,7 @@ export class Postponement extends Error {
 export interface Attempt extends Pick<WorkflowStep, "idempotencyKey" | "attempt" | "signal" | "objects"> {
   readonly onKeyRead: () => void;
   readonly address: Address;
+  readonly written: Written;
   /** When the function has started the step. */
   readonly firstAt: number;
 }
@@ -85,11 +86,10 @@ function timeOf(clock: Clock, due: number | Date): number {
 }
 
 /** Batches are numbered, so a batch whose call has no result can be sent again. */
-function writerOf({ address, attempt, signal, objects }: Attempt): ChunkWriter<unknown> {
+function writerOf({ address, attempt, signal, objects, written }: Attempt): ChunkWriter<unknown> {
   const { clock } = objects.host;
-  let batch = 0;
   return new ChunkWriter(clock, async (chunks) => {
-    const args = [address, attempt, ++batch, chunks];
+    const args = [address, attempt, ++written.batches, chunks];
     for (;;)
       try {
         return await objects.call(address.type, address.id, "_write", args, { signal });
