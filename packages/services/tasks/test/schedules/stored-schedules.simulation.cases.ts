@@ -273,6 +273,42 @@ test("each time runs once while an id is added, rolled back, and added again [sl
   await expect(true, 60_000);
 });
 
+for (const storesAfterMs of [0, 5_000])
+  test(`a rollback after days replaces the schedule with the id, if it is stored after ${storesAfterMs} ms`, async (t) => {
+    const { world, ask, every, exit, restart, stored } = await start({ clients: 1 });
+    const waitForDays = async () => {
+      await exit("n2");
+      world.crash("n2");
+      await world.runFor(5_000);
+      world.pause("n1");
+      await world.runFor(2 * 86_400_000);
+      world.resume("n1");
+      await restart("n2");
+      await world.runFor(20_000);
+    };
+    const yearly = "0 0 1 7 *";
+    await every("n2", yearly, "old");
+    const [{ id: identity }] = await ask("n1", ({ tasks }) => tasks.storedSchedules());
+    await exit("n2");
+    await every("n2", yearly, "old", { id: "x" });
+    await every("n2", yearly, "new", { id: "x" });
+    await waitForDays();
+    // A client's poll can arrive before its change.
+    const endPoll = await ask("n1", ({ scheduler }) =>
+      scheduler.storeFor().declare(new Map([[identity, ""]]), () => {}),
+    );
+    await world.runFor(storesAfterMs);
+    await every("n2", yearly, "old");
+    await ask("n1", endPoll);
+    t.deepEqual(await stored(), ["old"]);
+    await waitForDays();
+    await every("n2", yearly, "new", { id: "x" });
+    t.deepEqual(await stored(), ["new"]);
+    await ask("n2", ({ tasks }) => tasks.removeSchedule("job", "x"));
+    await waitForDays();
+    t.false(await ask("n2", ({ tasks }) => tasks.removeSchedule("job", identity)), "the link is deleted");
+  });
+
 test("a running version returns when its successor is disposed of, but not once it is removed", async (t) => {
   const { world, ask, every, stored } = await start();
   await every("n2", "0 1 * * *", "old", { id: "x" });

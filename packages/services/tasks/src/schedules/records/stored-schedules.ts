@@ -54,7 +54,7 @@ const schedulesMax = 100_000;
 const putMax = 1_000;
 /** A process may declare its schedules one after the other. A schedule that returns within this time misses no run. */
 const returnMs = 60_000;
-/** A retired schedule is deleted after this time, unless a node has renewed its retirement. */
+/** A retired schedule is deleted after this time, unless a node has renewed its retirement, or it is a link. */
 const retiredMs = 86_400_000;
 /** More siblings than this come from data, and share no runs. */
 const siblingsMax = 20;
@@ -79,6 +79,8 @@ export class StoredSchedules {
   readonly #retired: Map<number, string> = new Map();
   /** The schedules without an `id`, by their job. Includes retired ones. */
   readonly #byJob: MultiMap<Stored> = new MultiMap();
+  /** Since when a process has declared each retired record that waits for its renewal. */
+  #declaredSince: ReadonlyMap<number, number> = new Map();
   #changing: Promise<unknown> = Promise.resolve();
 
   constructor(clock: Clock, queues: Queues, onChange: (identity: string) => void) {
@@ -259,10 +261,7 @@ export class StoredSchedules {
           if (one.body.kind === "schedule" && !(retired.has(one) || this.isRetired(one)))
             if (!isNeeded(one.body.identity)) retired.set(one, {});
       }
-      if (
-        action === "store" &&
-        this.storedCount + added.filter(({ identity }) => !this.all.has(identity)).length > schedulesMax
-      )
+      if (action === "store" && !this.#haveRoom(added))
         throw new OptionError(`At most ${schedulesMax} schedules can be stored. Remove some of them.`);
       // The retirements come first: a caller that tries again after an error finds its schedule still new.
       const retirements = Array.from(retired, ([stored, why]) => ({ ...this.#retire(stored), ...why }));
@@ -282,6 +281,17 @@ export class StoredSchedules {
       const titles = replaced.flatMap((old) => (old.id === undefined ? titleOf(old) : []));
       return { replaced: titles.slice(0, 3), refused };
     });
+  }
+
+  /** Links do not count, because they last as long as their successors. */
+  #haveRoom(added: readonly ScheduleRecord[]): boolean {
+    let count = this.storedCount + added.filter(({ identity }) => !this.all.has(identity)).length;
+    for (const [record, identity] of this.#retired) {
+      if (count <= schedulesMax) break;
+      const stored = this.all.get(identity);
+      if (stored?.id === record && stored.body.kind === "schedule" && this.#isLink(record)) count--;
+    }
+    return count <= schedulesMax;
   }
 
   siblingsOf({ identity, declaration }: Pick<ScheduleRecord, "identity" | "declaration">): Stored[] {
@@ -311,6 +321,12 @@ export class StoredSchedules {
     const identity = before && this.retirementOf(before)?.body.successor;
     const successor = identity && !isNeeded(identity) ? this.current(identity) : undefined;
     return successor?.body.declaration.needsCode && !this.wasAway(successor, at) ? successor : undefined;
+  }
+
+  /** Whether a retired record names a successor that a rollback would have to replace. */
+  #isLink(record: number): boolean {
+    const successor = this.retirementOf({ id: record })?.body.successor;
+    return successor !== undefined && this.current(successor)?.body.declaration.needsCode === true;
   }
 
   /** The sibling after whose last run a new or returning schedule continues. */
@@ -439,13 +455,20 @@ export class StoredSchedules {
   /** Keeps the retired schedules that are still declared from being deleted, and lets the edited ones fire again. */
   async renewRetired(isDeclared: (stored: Stored) => boolean, time: Deadline): Promise<void> {
     const renewed: Retirement[] = [];
+    const declaredSince = new Map<number, number>();
     for (const [record, identity] of this.#retired) {
-      const stored = this.all.get(identity);
-      const isOld = Math.abs(this.#clock.wall() - this.retirementOf({ id: record })!.body.at) > overlapMsMax;
-      if (isOld && stored?.id === record && stored.body.kind === "schedule" && isDeclared(stored))
-        renewed.push(this.#retire(stored));
+      const [stored, now] = [this.all.get(identity), this.#clock.now()];
+      const { at, successor } = this.retirementOf({ id: record })!.body;
+      const isOld = Math.abs(this.#clock.wall() - at) > overlapMsMax;
+      if (isOld && stored?.id === record && stored.body.kind === "schedule" && isDeclared(stored)) {
+        const since = this.#declaredSince.get(record) ?? now;
+        // A renewal forgets the successor. But a rollback declares the schedule before it stores it, and must still find that.
+        if (successor && now - since < returnMs) declaredSince.set(record, since);
+        else renewed.push(this.#retire(stored));
+      }
       await this.#turns.take();
     }
+    this.#declaredSince = declaredSince;
     await this.put(renewed, time);
   }
 
@@ -455,7 +478,8 @@ export class StoredSchedules {
     for (const [record, identity] of this.#retired) {
       const { id, readAt, body } = this.retirementOf({ id: record })!;
       if (this.all.get(identity)?.id !== record) ids.add(id);
-      else if (this.#clock.now() - readAt > (body.process ? returnMs : retiredMs)) ids.add(record);
+      else if (this.#clock.now() - readAt > (body.process ? returnMs : retiredMs) && !this.#isLink(record))
+        ids.add(record);
       await this.#turns.take();
     }
     const unchecked = this.hasOrphans ? this.records.all : [];
