@@ -63,8 +63,8 @@ export interface LedgerParts {
   readonly publisher: Publisher;
   /** Called with the reason when the ledger stops after an error. */
   readonly fail?: ((cause: Error) => void) | undefined;
-  /** Whether other members may have personal data. */
-  readonly isShared?: boolean;
+  /** In a shared ledger: whether there are other members, which may have personal data. */
+  readonly hasPeers?: () => boolean;
   /** Released when the ledger is closed. */
   readonly lock?: AsyncDisposable | undefined;
 }
@@ -87,7 +87,7 @@ export class LedgerNode implements Ledger {
 
   constructor(parts: LedgerParts) {
     this.#parts = parts;
-    this.personal = new PersonalFiles(parts.disk, parts.isShared);
+    this.personal = new PersonalFiles(parts.disk, parts.hasPeers);
     parts.publisher.onFailure = (cause) => this.#stop(cause);
     parts.writer.onFailure = (cause) => this.#stop(cause);
   }

@@ -8,9 +8,6 @@ import { readFile } from "./public-files.ts";
 /** Personal data is stored next to the log, never in it. */
 export const personalFolder = "personal";
 
-/** Marks a folder that has a record of each erasure. The file is empty and named like an item, so checks take it for an erased one. */
-const recordsErasures = "0".repeat(62);
-
 /**
  * Personal data that must be erasable, stored outside of the append-only log. Entries contain only a salted hash, which
  * reveals nothing once the data and the salt are erased. In a shared ledger, only the member that added the data has it.
@@ -31,44 +28,26 @@ export interface PersonalData {
 export class PersonalFiles implements PersonalData {
   readonly #disk: Disk;
   readonly #folders: Set<string> = new Set();
-  readonly #isShared: boolean;
+  readonly #hasPeers: (() => boolean) | undefined;
 
-  /** In a shared ledger, erased data leaves an empty file, which tells it from the data of other members. */
-  constructor(disk: Disk, isShared = false) {
+  /** Only a shared ledger has `hasPeers`. There, erased data leaves an empty file, which tells it from the data of other members. */
+  constructor(disk: Disk, hasPeers?: () => boolean) {
     this.#disk = disk;
-    this.#isShared = isShared;
+    this.#hasPeers = hasPeers;
   }
 
   #refuseIfShared(hash: string): void {
-    if (this.#isShared)
+    if (this.#hasPeers?.())
       throw new PersonalDataNotHereError(
         `This member of the shared ledger has no record of the personal data ${hash}, which another member may have. Call the member that added it. If that member throws this error too, the data was erased before release 2.0.`,
       );
-  }
-
-  async #exists(folder: string): Promise<boolean> {
-    return (await this.#disk.list(personalFolder)).includes(folder.slice(-2));
-  }
-
-  async #create(folder: string): Promise<void> {
-    const isMarked = this.#isShared && !(await this.#exists(folder));
-    await this.#disk.createFolder(folder);
-    if (isMarked) await (await this.#disk.open(`${folder}/${recordsErasures}`, { create: true })).close();
-  }
-
-  /** 1.x removed an erased item's file, and left only its folder. */
-  async #mayHaveErased(folder: string): Promise<boolean> {
-    return (
-      (await this.#exists(folder)) &&
-      (await readFile(this.#disk, `${folder}/${recordsErasures}`)) === undefined
-    );
   }
 
   async add(data: Entry): Promise<string> {
     const salted = Buffer.concat([randomBytes(saltBytes), entryBytes(data)]);
     const hash = saltedHash(salted);
     const { folder, path } = placeOf(hash);
-    if (!this.#folders.has(folder)) await this.#create(folder);
+    if (!this.#folders.has(folder)) await this.#disk.createFolder(folder);
     this.#folders.add(folder);
     {
       await using file = await this.#disk.open(path, { create: true });
@@ -89,10 +68,9 @@ export class PersonalFiles implements PersonalData {
   }
 
   async #salted(hash: string): Promise<Uint8Array | undefined> {
-    const { folder, path } = placeOf(hash);
+    const { path } = placeOf(hash);
     const salted = await readFile(this.#disk, path);
-    if (salted === undefined && this.#isShared && !(await this.#mayHaveErased(folder)))
-      this.#refuseIfShared(hash);
+    if (salted === undefined) this.#refuseIfShared(hash);
     // If the file has zeros, a crash interrupted `erase` after it had overwritten the file.
     if (salted === undefined || salted.every((byte) => byte === 0)) return undefined;
     if (saltedHash(salted) !== hash)
@@ -121,7 +99,7 @@ export class PersonalFiles implements PersonalData {
       // Removing or truncating the file alone would leave its bytes on the disk.
       await file.write(0, [new Uint8Array(size)]);
       await file.sync();
-      if (this.#isShared) {
+      if (this.#hasPeers) {
         await file.truncate(0);
         await file.sync();
         return size > 0;

@@ -1,3 +1,4 @@
+import type { ConsensusStatus } from "@coterie/log-engine";
 import { type Closable, closable, type Host, requireHost } from "@coterie/node-kit";
 import { chooseOptions } from "@coterie/options";
 import { LedgerOptionError } from "../errors.ts";
@@ -34,7 +35,10 @@ export async function createSharedLedger(
   writer.log = await openLog(host, { group, voters, stateMachine: machine, timeoutMs, ...founding });
   const { merkleLog, publisher } = machine;
   const fail = (cause: Error): void => host.fail(cause);
-  return closable(
-    new LedgerNode({ disk, clock, signer, merkleLog, writer, publisher, fail, isShared: true }),
-  );
+  const hasPeers = (): boolean => {
+    // Some logs can change their members.
+    const now: Partial<ConsensusStatus> = writer.log.status();
+    return [...voters, ...(now.voters ?? []), ...(now.learners ?? [])].some((id) => id !== host.id);
+  };
+  return closable(new LedgerNode({ disk, clock, signer, merkleLog, writer, publisher, fail, hasPeers }));
 }

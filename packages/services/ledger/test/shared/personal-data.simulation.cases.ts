@@ -24,21 +24,23 @@ test("only the member that added personal data answers for it, also once it is e
   );
 });
 
-test("personal data that 1.x has erased still reads as erased, but no member confirms an erasure without a record", async (t) => {
-  const start = async (host: Host): Promise<{ host: Host; ledger: Ledger }> => ({
-    host,
-    ledger: await createSharedLedger(host, { log: createRaft, voters: ["a"], key }),
+for (const voters of [["a"], ["a", "b"]])
+  test(`without a record, as after an erasure by 1.x, only a sole member answers that data is erased: ${voters}`, async (t) => {
+    const start = async (host: Host): Promise<{ host: Host; ledger: Ledger }> => ({
+      host,
+      ledger: await createSharedLedger(host, { log: createRaft, voters, key }),
+    });
+    const world = new World({ seed: 1, nodes: voters, start });
+    const hash = await world.call(voters.at(-1)!, ({ ledger }) => ledger.personal.add("ann"));
+    // 1.x has left the folder of an erased item, which can also be the folder of another member's item.
+    const folder = `ledger/ledger/personal/${hash.split(":")[1].slice(0, 2)}`;
+    await world.call("a", async ({ host: { disk } }) => {
+      await disk.createFolder(folder);
+      for (const name of await disk.list(folder)) await disk.remove(`${folder}/${name}`);
+    });
+    for (const method of ["read", "disclose", "erase"] as const) {
+      const answer = world.call<unknown>("a", ({ ledger }) => ledger.personal[method](hash));
+      if (voters.length === 1) t.is(await answer, method === "erase" ? false : undefined);
+      else await t.throwsAsync(answer, { instanceOf: PersonalDataNotHereError, message: /erased before/ });
+    }
   });
-  const world = new World({ seed: 1, nodes: ["a"], start });
-  const hash = await world.call("a", ({ ledger }) => ledger.personal.add("ann"));
-  const call = (method: "read" | "disclose" | "erase", of = hash): Promise<unknown> =>
-    world.call<unknown>("a", ({ ledger }) => ledger.personal[method](of));
-  const neighbor = hash.replace(/.{8}$/, "12345678");
-  await t.throwsAsync(call("read", neighbor), { instanceOf: PersonalDataNotHereError });
-  const folder = `ledger/ledger/personal/${hash.split(":")[1].slice(0, 2)}`;
-  await world.call("a", async ({ host: { disk } }) => {
-    for (const name of await disk.list(folder)) await disk.remove(`${folder}/${name}`);
-  });
-  t.deepEqual([await call("read"), await call("disclose")], [undefined, undefined]);
-  await t.throwsAsync(call("erase"), { instanceOf: PersonalDataNotHereError, message: /erased before/ });
-});
