@@ -16,6 +16,7 @@ import {
 import { clientOf } from "../core/addresses.ts";
 import { isResponse, type Message } from "../core/calls/messages.ts";
 import { errorOf, isFailure } from "../core/calls/outcome.ts";
+import { calleesMax, nextMax } from "../core/calls/recent-ids.ts";
 import { demandName } from "../core/keys.ts";
 import { idLengthMax, listedMethodsMax, messageBytesMax, methodLengthMax } from "../core/limits.ts";
 import type { Member } from "../core/placement.ts";
@@ -103,7 +104,7 @@ export const messageFields: Readonly<Record<Message["kind"], Fields>> = {
     outcome,
     revision: whole,
     hasEffect: optional(flag),
-    next: optional(listOf(text(1_024), 32)),
+    next: optional(listOf(text(1_024), nextMax * (calleesMax + 1))),
   },
   rejected: { ...attemptFields, outcome: failure },
   redirected: { ...attemptFields, version: whole },

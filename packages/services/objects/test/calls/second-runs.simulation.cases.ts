@@ -24,6 +24,7 @@ function define(scene) {
   const methods = {
     run: (object) => scene.method(object),
     relay: (object, name, cents) => object.get("account", name).add(cents),
+    relayTwice: (object, ...args) => object.get("bank", "d").relay(...args),
   };
   return { account, bank: { initial: { isDone: false }, methods } };
 }
@@ -72,6 +73,16 @@ const transfers = {
     async (add, _, scene) => (await thawed(scene)) ?? add("bob", 30),
     (_, object) => relay(object, "ann", 30),
   ),
+  "a third object debits": async (add, object, scene) => {
+    await relay(object, "ann", -30);
+    if (scene.frozen) await add("ann", 30);
+    else object.state.isDone = await add("bob", 30);
+  },
+  "two objects pass the debit on, and another refunds": async (add, object, scene) => {
+    await object.get("bank", "c").relayTwice("ann", -30);
+    if (scene.frozen) await relay(object, "ann", 30);
+    else object.state.isDone = await add("bob", 30);
+  },
   "the inner calls have ids": undoing(
     async (add, _, scene) => (await thawed(scene)) ?? add("bob", 30, `credit ${scene.transfer}`),
     (add, _, scene) => add("ann", 30, `refund ${scene.transfer}`),
@@ -188,6 +199,11 @@ const completed = {
     await add("ann", -10);
     await add("bob", 30);
   },
+  "one object through a third, and then directly": async (add, object) => {
+    await relay(object, "ann", -20);
+    await add("ann", -10);
+    await add("bob", 30);
+  },
   "with an id for a call whose arguments change": async (add, object) => {
     await add("ann", -30);
     await add("log", object.now, "log");
@@ -213,6 +229,22 @@ for (const [how, method] of Object.entries(completed))
         t.deepEqual(await scene.cents(), [70, 130]);
       });
   });
+
+test("second runs: after a lost commit, a method that has undone nothing completes, also through a third object", (t) =>
+  withBank(
+    async (add, object) => {
+      await completed["one object through a third, and then directly"](add, object);
+      object.state.isDone = true;
+    },
+    async (scene) => {
+      scene.frozen = undefined;
+      scene.once("txn", /data\/bank\/a/, () =>
+        Promise.reject(new TimeoutError("The store has not answered.")),
+      );
+      await scene.run();
+      t.deepEqual(await scene.cents(), [70, 130]);
+    },
+  ));
 
 test("second runs: a call that the method has tried twice takes effect once", (t) =>
   withBank(

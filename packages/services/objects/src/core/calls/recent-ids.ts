@@ -7,14 +7,25 @@ const marginMs = 5_000;
 /** A call must not fail for ever because its caller's object has forgotten how often it ran. That takes an hour if it has no state. */
 const failureMs = 1_800_000;
 /** A run that repeats these calls hears of the later ones. */
-const nextMax = 16;
+export const nextMax = 16;
 const blockIdsMax = 250;
 export const blocksKept = 400;
 
+/** How many objects a call names as its callees, and how many of them a second run asks. */
+export const calleesMax = 100;
+
+/** Where an inner call has come from, and where its effects are. */
+export interface Path {
+  readonly via?: readonly string[] | undefined;
+  /** The objects in which the method's own inner calls have had an effect, each as `type/name`. */
+  readonly callees?: readonly string[] | undefined;
+}
+
 /** An entry of an object's list of results. An id that a method has not chosen itself has the form of a `via`. */
-export function idEntry(id: string, outcome: Outcome, at: number, via: readonly string[] = []): string {
+export function idEntry(id: string, outcome: Outcome, at: number, { via = [], callees }: Path = {}): string {
   const others = via.filter((call) => call !== id);
-  return `${JSON.stringify(others.length === 0 ? [id, at] : [id, at, others])}\n${outcome}`;
+  const path = callees ? [others, callees] : others.length > 0 ? [others] : [];
+  return `${JSON.stringify([id, at, ...path])}\n${outcome}`;
 }
 
 /** The runs of a call with an id that have called other objects, and have ended without a stored result. */
@@ -27,10 +38,9 @@ export interface EarlierRuns {
 /** The id under which the effects of such a run are stored. The first run has the number 0. */
 export const runIdOf = (id: string, run: number): string => `?${fingerprint(id)}.${run}`;
 
-interface Result {
+interface Result extends Path {
   readonly outcome: Outcome;
   readonly at: number;
-  readonly via: readonly string[] | undefined;
 }
 
 interface Block {
@@ -88,6 +98,18 @@ export class RecentIds {
     return [...keys];
   }
 
+  /** Whether an earlier run of the call with this id has had an effect in other objects. */
+  hasCallees(id: string): boolean {
+    const known = this.#calls.get(id);
+    return known ? known.callees !== undefined : this.#calls.has(runIdOf(id, 0));
+  }
+
+  /** Returns the first id that an inner call has left here, also through other objects, and where its effects have gone on to. */
+  traceOf(call: string): { readonly firstId: string | undefined; readonly callees: readonly string[] } {
+    const own = [...this.#calls].filter(([id, { via }]) => id === call || via?.includes(call));
+    return { firstId: own[0]?.[0], callees: own.flatMap(([, { callees = [] }]) => callees) };
+  }
+
   earlierRuns(id: string): EarlierRuns {
     let latest: Outcome | null = null;
     for (let count = 0; ; count++) {
@@ -98,9 +120,9 @@ export class RecentIds {
   }
 
   /** Returns the new blocks, which must be stored with the call. */
-  add(id: string, outcome: Outcome, at: number, kept: number, via?: readonly string[]): string[] {
+  add(id: string, outcome: Outcome, at: number, kept: number, path?: Path): string[] {
     const added: string[] = [];
-    this.#calls.set(id, { outcome, at, via });
+    this.#calls.set(id, { outcome, at, ...path });
     for (const [oldest, call] of this.#calls) {
       if (this.#calls.size <= kept) break;
       // A block also takes the ids that leave next, so most calls write no block.
@@ -117,8 +139,8 @@ export class RecentIds {
 
   readEntry(entry: string): void {
     const end = entry.indexOf("\n");
-    const [id, at, via] = JSON.parse(entry.slice(0, end));
-    this.#calls.set(id, { outcome: entry.slice(end + 1), at, via });
+    const [id, at, via, callees] = JSON.parse(entry.slice(0, end));
+    this.#calls.set(id, { outcome: entry.slice(end + 1), at, via, callees });
   }
 
   readBlock(entry: string): void {

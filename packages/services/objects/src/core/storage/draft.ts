@@ -1,6 +1,6 @@
 import type { Condition, Step } from "@coterie/store";
 import type { Outcome } from "../calls/outcome.ts";
-import { blocksKept, idEntry } from "../calls/recent-ids.ts";
+import { blocksKept, idEntry, type Path } from "../calls/recent-ids.ts";
 import { type CallId, remember } from "../calls/sessions.ts";
 import { dueValue, type List, lists, type ObjectKeys } from "../keys.ts";
 import { callEntriesMax, commitBytes } from "../limits.ts";
@@ -117,9 +117,9 @@ export class Draft {
     now: number,
     idsKept: number,
     blocks: readonly string[],
-    via?: readonly string[],
+    path?: Path,
   ): void {
-    const r = this.#append("r", [idEntry(id, outcome, now, via)], idsKept);
+    const r = this.#append("r", [idEntry(id, outcome, now, path)], idsKept);
     this.record = { ...this.record, r, h: this.#append("h", blocks, blocksKept) };
   }
 

@@ -408,7 +408,7 @@ export class Activation {
     const isRead = !changes && !isNote && request?.isRetry === false && !turn.calls;
     // A method that fails has still changed the objects that it has called.
     const effect = turn.calls?.hasEffect
-      ? { hasEffect: true }
+      ? { hasEffect: true, next: stored.nextInCallees(request) }
       : request && stored.effectOf(request, outcome, false);
     this.#finished.push({
       job,
@@ -428,8 +428,8 @@ export class Activation {
     if ((hasChanged || request.isRetry || notes.length > 0) && !isResume)
       stored.draft.remember(request, outcome, this.#now);
     if (hasChanged && request.id !== undefined)
-      stored.rememberId(request.id, outcome, this.#now, request.via);
-    for (const [id, result, via] of notes) stored.rememberId(id, result, this.#now, via);
+      stored.rememberId(request.id, outcome, this.#now, turn.calls?.path ?? { via: request.via });
+    for (const [id, result, path] of notes) stored.rememberId(id, result, this.#now, path);
     return notes.length > 0;
   }
 

@@ -6,7 +6,7 @@ import { endsWithin } from "@coterie/node-kit";
 import type { Clock } from "@coterie/ports";
 import type { Effect, InnerFields, Request } from "../../core/calls/messages.ts";
 import { errorOf, isFailure, type Outcome } from "../../core/calls/outcome.ts";
-import type { EarlierRuns } from "../../core/calls/recent-ids.ts";
+import { calleesMax, type EarlierRuns, type Path } from "../../core/calls/recent-ids.ts";
 import { fingerprint } from "../../core/fingerprint.ts";
 import { OutcomeUnknownError } from "../../errors.ts";
 import type { Origin } from "./caller.ts";
@@ -52,6 +52,7 @@ export class InnerCalls implements Origin {
   /** How often this run has made each call, by its key. */
   readonly #made: Map<string, number> = new Map();
   readonly #effects: Set<string> = new Set();
+  readonly #callees: Set<string> = new Set();
   readonly #owed: Set<string>;
   readonly #open: Set<OpenCall> = new Set();
   #hasUnknown = false;
@@ -97,6 +98,12 @@ export class InnerCalls implements Origin {
 
   get hasEffect(): boolean {
     return this.#effects.size > 0;
+  }
+
+  /** What this run's object stores with the call's id, if the call is an inner call too. */
+  get path(): Path {
+    const via = this.#request?.via;
+    return { via, callees: via && this.hasEffect ? [...this.#callees] : undefined };
   }
 
   /** What the next run of the outer call must repeat. */
@@ -153,6 +160,7 @@ export class InnerCalls implements Origin {
       this.#wasRefused ||= wasBehind && errorOf(outcome) instanceof OutcomeUnknownError;
     }
     if (effect.hasEffect) this.#effects.add(this.#keyOf(object, id));
+    if (effect.hasEffect && this.#callees.size < calleesMax) this.#callees.add(object);
     for (const key of effect.next ?? []) if (!this.#made.has(key)) this.#owed.add(key);
   }
 

@@ -1,14 +1,23 @@
 import { isClient } from "../../core/addresses.ts";
 import type { Effect, Request } from "../../core/calls/messages.ts";
 import { isFailure, type Outcome } from "../../core/calls/outcome.ts";
-import { type EarlierRuns, RecentIds } from "../../core/calls/recent-ids.ts";
+import { type EarlierRuns, type Path, RecentIds } from "../../core/calls/recent-ids.ts";
 import { recall } from "../../core/calls/sessions.ts";
 import type { List, ObjectKeys } from "../../core/keys.ts";
 import { Draft } from "../../core/storage/draft.ts";
 import { decodeRecord, isPurgeable, newRecord, type ObjectRecord } from "../../core/storage/record.ts";
 import { sequenceAfter } from "../../core/storage/removed-summary.ts";
 import type { Parts } from "../parts.ts";
+import { readNextCalls } from "./next-calls.ts";
 import type { Removals } from "./removals.ts";
+
+interface Prepared {
+  readonly request: Request | undefined;
+  /** Whether a removed record may have known the call. */
+  readonly mayBeRemoved: boolean;
+  /** The calls that have followed it in the objects that it has changed through inner calls. */
+  readonly next: readonly string[] | undefined;
+}
 
 type OwnParts = Parts & { readonly removals: Removals };
 
@@ -27,8 +36,8 @@ export class StoredObject {
   #created: number;
   /** Read for the first call with an id. */
   #ids: RecentIds | undefined;
-  /** The latest job that `prepare` has read for, and whether a removed record may have known its call. */
-  #prepared: { readonly request: Request | undefined; readonly mayBeRemoved: boolean } | undefined;
+  /** The latest job that `prepare` has read for. */
+  #prepared: Prepared | undefined;
 
   private constructor(parts: OwnParts, draft: Draft, created: number) {
     this.#parts = parts;
@@ -57,7 +66,13 @@ export class StoredObject {
   /** Whether a call, or without a request the work that is due, must wait for `prepare`. */
   needsPreparing(request: Request | undefined, now: number): boolean {
     if (request === undefined) return this.#isPurgeable(now);
-    return (request.id !== undefined && this.#ids === undefined) || this.#mayBeOlder(request);
+    if (request.id !== undefined && this.#ids === undefined) return true;
+    return this.#mayBeOlder(request) || this.#hasCallees(request);
+  }
+
+  /** Whether this inner call repeats one that has had an effect in other objects. */
+  #hasCallees({ id, origin, via }: Request): boolean {
+    return id !== undefined && origin !== undefined && !!via?.length && this.#ids!.hasCallees(id);
   }
 
   async prepare(request: Request | undefined, now: number): Promise<void> {
@@ -71,7 +86,11 @@ export class StoredObject {
       mayBeRemoved = condition === undefined;
       if (condition && draft.revision === 0) draft.conditions.push(condition);
     }
-    this.#prepared = { request, mayBeRemoved };
+    const next =
+      request && this.#hasCallees(request)
+        ? await readNextCalls(this.#parts.store, draft.keys.prefix, this.#ids!, request)
+        : undefined;
+    this.#prepared = { request, mayBeRemoved, next };
   }
 
   #isPurgeable(now: number): boolean {
@@ -111,22 +130,31 @@ export class StoredObject {
   }
 
   /** What the method that has made a call learns with its outcome. With `isRecalled`, an earlier run may have made further calls. */
-  effectOf({ id, origin }: Request, outcome: Outcome, isRecalled: boolean): Effect | undefined {
+  effectOf(request: Request, outcome: Outcome, isRecalled: boolean): Effect | undefined {
+    const { id, origin } = request;
     if (id === undefined || origin === undefined || isFailure(outcome)) return undefined;
     if (!this.#ids!.recall(id, undefined)) return undefined;
-    return { hasEffect: true, next: isRecalled ? this.#ids!.nextOf(id, origin) : undefined };
+    if (!isRecalled) return { hasEffect: true };
+    return {
+      hasEffect: true,
+      next: [...this.#ids!.nextOf(id, origin), ...(this.nextInCallees(request) ?? [])],
+    };
+  }
+
+  nextInCallees(request: Request | undefined): readonly string[] | undefined {
+    return this.#prepared?.request === request ? this.#prepared?.next : undefined;
   }
 
   earlierRuns(id: string | undefined): EarlierRuns | undefined {
     return id === undefined ? undefined : this.#ids!.earlierRuns(id);
   }
 
-  rememberId(id: string, outcome: Outcome, now: number, via?: readonly string[]): void {
+  rememberId(id: string, outcome: Outcome, now: number, path?: Path): void {
     const { idsKept } = this.#parts.options;
     // The list has each id once. Only an expired failure can occur again.
     if (this.#ids!.recall(id, undefined)) return;
-    const blocks = this.#ids!.add(id, outcome, now, idsKept, via);
-    this.draft.rememberId(id, outcome, now, idsKept, blocks, via);
+    const blocks = this.#ids!.add(id, outcome, now, idsKept, path);
+    this.draft.rememberId(id, outcome, now, idsKept, blocks, path);
   }
 
   /** Lets the next commit remove what was deleted. `now` is the time for which the job was prepared. */
