@@ -136,7 +136,12 @@ export async function openLog<Message, Command, Result, Query, Answer, Node>(
     const durable = await openDurable(host, protocol, bootstrap, limits, replica, parts.openJournal, inbox);
     try {
       const { epoch } = durable.journal;
-      replica.presumeLimits(sessionLimits(durable.journal.oldSessionLimits));
+      const presumed = sessionLimits(durable.journal.oldSessionLimits);
+      replica.presumeLimits(presumed);
+      // A state on disk does not replay its log, so it cannot tell whether the log has entries without limits.
+      const hasNewLimits =
+        !inMemory &&
+        String(Object.values(presumed)) !== String(Object.values(sessionLimits(options.sessions)));
       return await make({
         host,
         epoch,
@@ -151,11 +156,9 @@ export async function openLog<Message, Command, Result, Query, Answer, Node>(
         isWitness,
         usesAddedFields,
         isMember,
-        incompleteStarts:
-          inMemory &&
-          (() =>
-            (inMemory.restoresWithoutFields?.() ?? 0) +
-            (protocol.trustsMembers ? replica.limitPresumptions : 0)),
+        incompleteStarts: () =>
+          (inMemory?.restoresWithoutFields?.() ?? 0) +
+          (protocol.trustsMembers ? replica.limitPresumptions + Number(hasNewLimits) : 0),
         machineFields: inMemory,
       });
     } catch (error) {

@@ -203,6 +203,7 @@ export class SnapshotPolicy {
     const { host, protocol, replica, durable } = this.#opened;
     const { name } = protocol;
     const meta = this.#meta();
+    const restores = this.#opened.incompleteStarts?.() ?? 0;
     host.reach(`${name}:before-sync`);
     // A repair may need the log.
     this.#isDeclined = !(await replica.trySync());
@@ -220,6 +221,7 @@ export class SnapshotPolicy {
     await durable.required.ensure(meta.version ?? 0);
     await this.#parts.snapshots.dropCopies(meta.index);
     this.#marking = null;
+    this.#restoresCovered = restores;
     this.#taken(meta.index);
   }
 

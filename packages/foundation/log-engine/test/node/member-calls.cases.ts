@@ -5,7 +5,7 @@ import { outcomeOf } from "@coterie/test-support";
 import test from "ava";
 import { DivergedError } from "../../src/errors.ts";
 import { EntryKind, protocolErrors, TimeoutError } from "../../src/index.ts";
-import { damage, Group, Hosts, openMember, Text } from "../support/hand-group.ts";
+import { damage, Group, Hosts, openMember, StoredText, Text } from "../support/hand-group.ts";
 
 const endOf = ({ is, error }) => `${is} ${error?.mayCommit}`;
 
@@ -432,6 +432,23 @@ test("entries without session limits are replayed with the limits that the folde
   }
   pause[Symbol.dispose]();
   await group.close();
+});
+
+test("after a change of the limits, a new member with a state on disk replays no entries without limits", async (t) => {
+  const group = await Group.of("ab", { isOnDisk: true, sessions: { sessionsMax: 1 }, trailingEntries: 100 });
+  const once = { kind: "once", session: 1, sequence: 1, answered: 0, command: Buffer.from('"x"') };
+  for (const command of [{ kind: "open" }, { kind: "open" }, once])
+    group.a.node.core.propose(encodeCommand(command), group.clock.now());
+  await group.write("y");
+  group.options.sessions = { sessionsMax: 2 };
+  await group.result(group.b.node.close());
+  await group.restart(group.a);
+  await group.clock.pass(60);
+  Object.assign(group.b, { host: group.host("b", memoryDisk(), 2), machine: new StoredText(group.clock) });
+  await group.open(group.b);
+  await group.write("z");
+  t.is(await group.result(group.b.node.read(null)), "yz");
+  await group.agree("yz");
 });
 
 test("a group that begins again on the same host issues other session ids", async (t) => {
