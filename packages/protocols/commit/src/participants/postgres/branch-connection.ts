@@ -145,6 +145,9 @@ export class Connection {
       if (waits) await this.#awaitEarlierCommits(server, host, ask, sets);
       const copied = values && [...values];
       const others = statements.filter(({ canRepeat }) => !canRepeat);
+      // No query may precede the choice of an isolation level.
+      if (others.some(({ locksTable }) => !locksTable) && !(sets && /\bISOLATION\b/i.test(text)))
+        await this.#localSettings.watch(ask, text, values, changes);
       if (others.length === 0) this.#preamble?.push([text, copied]);
       else {
         const isUnused = this.#preamble !== undefined || this.#hasOnlyLocked;

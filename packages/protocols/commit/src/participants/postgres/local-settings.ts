@@ -1,6 +1,7 @@
 // Prisma's transactions join the outer one, so PostgreSQL does not end their local settings.
 import { OptionError } from "@coterie/options";
 import type { Ask } from "./finish-prepared.ts";
+import { type FunctionSettings, readFunctionSettings } from "./function-settings.ts";
 import type { SettingChange } from "./setting-changes.ts";
 
 /** In the order of their first change. Null for a setting that the server does not know yet. */
@@ -22,9 +23,13 @@ export class LocalSettings {
   #replaced: Values = new Map();
   readonly #suspended: Map<number, Values> = new Map();
   #hasDeferredTriggers: boolean | undefined;
+  #functionSettings: FunctionSettings | undefined;
+  /** The values before the latest statement, of the settings that its functions may have changed. */
+  #watched: Values = new Map();
 
   /** Call it before each query, in their order. Throws `OptionError` if a change could not be undone. */
   async before(ask: Ask, inner: number | undefined, changes: readonly SettingChange[]): Promise<void> {
+    if (this.#watched.size > 0) await this.#noteChanges(ask);
     if (inner !== this.#current) await this.#switchTo(ask, inner);
     if (inner === undefined) return;
     const local = changes.filter(({ isLocal }) => isLocal).map(({ name }) => name ?? "");
@@ -40,6 +45,29 @@ export class LocalSettings {
     const unsaved = [...new Set(names)].filter((name) => !this.#replaced.has(name));
     if (unsaved.length > 0) await this.#refuseDeferredTriggers(ask);
     for (const [name, value] of await read(ask, unsaved)) this.#replaced.set(name, value);
+  }
+
+  /** Call it after `before`, if the query may run a function or a trigger. */
+  async watch(
+    ask: Ask,
+    text: string,
+    values: readonly unknown[] | undefined,
+    changes: readonly SettingChange[],
+  ): Promise<void> {
+    if (this.#current === undefined) return;
+    this.#functionSettings ??= await readFunctionSettings(ask);
+    const isHidden = (name: string): boolean =>
+      !this.#replaced.has(name) && !changes.some((change) => change.name === name);
+    const names = [...new Set(this.#functionSettings(text, values))].filter(isHidden);
+    // The role comes last, so that it is restored first.
+    this.#watched = await read(ask, [...names.filter((name) => !isRole(name)), ...names.filter(isRole)]);
+  }
+
+  async #noteChanges(ask: Ask): Promise<void> {
+    const now = await read(ask, [...this.#watched.keys()]);
+    for (const [name, value] of this.#watched)
+      if ((now.get(name) ?? "") !== (value ?? "")) this.#replaced.set(name, value);
+    this.#watched = new Map();
   }
 
   /** A deferred trigger runs at the vote, with the settings of that moment. The locks show the tables that were written. */

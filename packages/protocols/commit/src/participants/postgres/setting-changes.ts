@@ -53,6 +53,9 @@ function statementOf(tokens: readonly Token[]): Statement {
   return statementWithCalls(tokens);
 }
 
+/** Finds the local changes that a function may make. The semicolon keeps a body from counting as one CREATE statement. */
+export const changesInBody = (body: string): SettingChange[] => changesInBlock([{ quoted: `; ${body}` }], 0);
+
 /** Finds the local changes that a `DO` block may make, also with the strings that it executes. */
 function changesInBlock(tokens: readonly Token[], depth: number): SettingChange[] {
   const changes = tokens.flatMap((token, at) => {

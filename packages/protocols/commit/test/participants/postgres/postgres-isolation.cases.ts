@@ -185,6 +185,44 @@ onPostgres(
   },
 );
 
+onPostgres("a local setting of a function or trigger ends with its $transaction", async (t) => {
+  const { admin, participant, on } = await open(t);
+  await admin.query(`CREATE SCHEMA hidden; CREATE ROLE marked;
+    CREATE FUNCTION hidden.bypass() RETURNS text RETURN set_config('app.a', 'on', true);
+    CREATE FUNCTION hidden.keep() RETURNS text RETURN set_config('app.kept', 'on', false);
+    CREATE FUNCTION hidden.put(name text) RETURNS text RETURN set_config(name, 'on', true);
+    CREATE FUNCTION hidden.mark() RETURNS trigger LANGUAGE plpgsql AS $$
+      BEGIN SET LOCAL app.b = 'on'; EXECUTE format('SET LOCAL ROLE %I', 'marked'); RETURN NULL; END $$;
+    CREATE TRIGGER mark AFTER UPDATE ON tally EXECUTE FUNCTION hidden.mark();
+    CREATE POLICY own ON tally USING (current_setting('app.d', true) = 'on')`);
+  t.teardown(async () => {
+    await participant.abort(id(1));
+    await admin.query("DROP SCHEMA hidden CASCADE");
+  });
+  const begin = async () => (await asPrismaAdapter(on(1)).connect()).startTransaction();
+  const settings = [..."abcd"].map((name) => `current_setting('app.' || '${name}', true)`);
+  const sql = `SELECT concat(current_user, ${settings}) AS seen`;
+  const outside = async () => (await on(1).query(sql)).rows[0].seen;
+  const before = await outside();
+  for (const change of [
+    "SELECT hidden.bypass()",
+    add,
+    "SELECT hidden.put('app.c')",
+    "SELECT hidden.put('app.' || 'd')",
+  ]) {
+    const inner = await begin();
+    await inner.executeRaw({ sql: change });
+    t.is(await outside(), before, change);
+    t.not((await inner.queryRaw({ sql })).rows[0][0], before, change);
+    await inner.commit();
+    t.is(await outside(), before, change);
+  }
+  const inner = await begin();
+  await inner.executeRaw({ sql: "SELECT hidden.keep()" });
+  await inner.commit();
+  t.like(await on(1).query("SHOW app.kept"), { rows: [{ "app.kept": "on" }] });
+});
+
 onPostgres("a commit after a restart does not wait for a pool that is full of its readers", async (t) => {
   const { create, participant, on, looks } = await open(t);
   await on(1).query(add);
