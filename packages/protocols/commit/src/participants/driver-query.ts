@@ -1,7 +1,6 @@
 // Carries the queries of libraries such as Drizzle to a participant, and the driver's complete results back.
 import { OptionError } from "@coterie/options";
 import { beforeVoteOf } from "./before-vote.ts";
-import { countExplicitLocks } from "./explicit-locks.ts";
 import type { Perform } from "./participant.ts";
 import { copyValues, pack, portableValues, unpack } from "./portable-query.ts";
 import { restoreIntervals } from "./postgres/intervals.ts";
@@ -17,8 +16,6 @@ export interface DriverQuery extends PostgresOperation {
   readonly options?: DriverOptions | undefined;
   /** Identifies the library's own transaction that the query belongs to. */
   readonly inner?: number | undefined;
-  /** See `countExplicitLocks`. */
-  readonly explicitLocks?: number | undefined;
 }
 
 interface DriverOperation {
@@ -81,11 +78,10 @@ export async function sendDriverQuery(
 ): Promise<unknown> {
   if (beginning.test(query.text)) throw refuse(perform, nested);
   const values = copyValues(query.values);
-  const locks = dialect === "postgres" ? countExplicitLocks(perform, query.text) : {};
   // Not enumerable, because an operation with a visible function is not replayed after a conflict.
-  const operation = Object.defineProperty({ driverQuery: { ...query, ...locks, values } }, "toJSON", {
+  const operation = Object.defineProperty({ driverQuery: { ...query, values } }, "toJSON", {
     value: (): DriverOperation => ({
-      driverQuery: pack({ ...portable(), ...locks, values: portableValues(values, dialect) }),
+      driverQuery: pack({ ...portable(), values: portableValues(values, dialect) }),
     }),
   });
   const result = await perform(operation);

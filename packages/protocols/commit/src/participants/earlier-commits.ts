@@ -27,7 +27,7 @@ export async function awaitEarlierCommits(
       if (pausedMs >= warnAfterMs)
         warnOnce(
           host,
-          `A read waits for the prepared transaction ${awaited[0]!.transaction}, and may time out. Start that transaction's nodes, or resolve it with decide. A read of known rows with FOR UPDATE or FOR SHARE waits only for these.`,
+          `A read waits for the prepared transaction ${awaited[0]!.transaction}, and may time out. Start that transaction's nodes, or resolve it with decide. A read of one row by its unique key, with FOR UPDATE or FOR SHARE, waits only for that row.`,
           "plain read",
         );
       await server.pause(ms);

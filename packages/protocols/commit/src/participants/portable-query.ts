@@ -2,7 +2,6 @@
 import { base64Decode, base64Encode } from "@bufbuild/protobuf/wire";
 import { OptionError } from "@coterie/options";
 import { values as valueCodec } from "@coterie/state-machine";
-import { countExplicitLocks } from "./explicit-locks.ts";
 import type { Perform } from "./participant.ts";
 import { restoreIntervals } from "./postgres/intervals.ts";
 import type { Dialect } from "./sql-tokens.ts";
@@ -119,10 +118,9 @@ export function sendQuery<Result>(
   text: string,
   values: unknown,
 ): Promise<Result> {
-  const locks = dialect === "postgres" ? countExplicitLocks(perform, text) : {};
-  const query: Query = { text, values: copyValues(values), ...locks };
+  const query: Query = { text, values: copyValues(values) };
   // Not enumerable, because an operation with a visible function is not replayed after a conflict.
-  Object.defineProperty(query, "toJSON", { value: () => ({ ...portableQuery(query, dialect), ...locks }) });
+  Object.defineProperty(query, "toJSON", { value: () => portableQuery(query, dialect) });
   const result = perform(query).then((given) => {
     const { rows } = (given ?? {}) as { rows?: unknown };
     if (typeof rows !== "string") return given;

@@ -113,7 +113,7 @@ function accessOfStatement(tokens: readonly Token[]): Access {
 }
 
 /** Takes the position of the token before a parenthesis. */
-function mayCallUser(tokens: readonly Token[], at: number): boolean {
+export function mayCallUser(tokens: readonly Token[], at: number): boolean {
   const [name, before] = [textOf(tokens[at]), tokens[at - 1]];
   // An alias or a type follows these.
   if (before === "as" || before === "::") return false;

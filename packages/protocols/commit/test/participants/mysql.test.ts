@@ -329,6 +329,34 @@ onServer("a plain read waits for prepared transactions if its own has another pa
   for (const id of [alone, reader]) await participant.abort(id);
 });
 
+onServer("searches, triggers and functions see the row that an earlier transaction adds", async (t) => {
+  await rows("CREATE TABLE seat (id int PRIMARY KEY)");
+  await rows("CREATE TABLE booking (seats int)");
+  const count = "DECLARE n int; SELECT count(*) INTO n FROM seat";
+  await rows(`CREATE FUNCTION seats() RETURNS int READS SQL DATA BEGIN ${count}; RETURN n; END`);
+  await rows(
+    `CREATE TRIGGER book BEFORE INSERT ON booking FOR EACH ROW BEGIN ${count}; SET NEW.seats = n; END`,
+  );
+  const { participant, on } = await open();
+  for (const texts of [
+    ["SELECT count(*) AS n FROM seat FOR UPDATE"],
+    ["INSERT INTO booking VALUES (0)", "SELECT seats AS n FROM booking FOR UPDATE"],
+    ["UPDATE account SET money = seats() WHERE id = 74", "SELECT money AS n FROM account WHERE id = 74"],
+    ["SELECT seats() AS n FROM account WHERE id = 74 FOR UPDATE"],
+  ]) {
+    const [writer, reader] = [next(), next()];
+    await on(writer).query("INSERT INTO seat VALUES (1)");
+    await participant.prepare(writer, []);
+    const results = Promise.all(texts.map((text) => participant.perform(reader, { text }, () => true)));
+    await sleep(200);
+    await participant.commit(writer);
+    const last = (await results).at(-1);
+    await participant.abort(reader);
+    await rows("DELETE FROM seat");
+    t.deepEqual(last.rows, [{ n: 1 }], texts[0]);
+  }
+});
+
 onServer("a transaction that only locks keeps its locks until the decision", async (t) => {
   const { participant, on } = await open();
   const lock = "SELECT money FROM account WHERE id = 82 FOR UPDATE";

@@ -207,7 +207,7 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits, SharesDatabase {
     const begin = (): XaBranch => new XaBranch(this.connections, claim, namesOf(this.#prefix, id), text);
     const branch = getOrCreate(this.#branches, id, begin);
     const { readsPlainly, mayLock, mayWrite } = accessOf(text, "mysql");
-    const waits = readsPlainly && claim.spans();
+    const spans = claim.spans();
     branch.mayLock ||= mayLock;
     const server = this.#server!;
     const outside: Ask = (sql) => server.outside((ask) => ask(sql));
@@ -217,7 +217,7 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits, SharesDatabase {
       const statement = { ...named, text, current: branch.database ?? this.#database };
       if (mayWrite || (mayLock && (await this.#engines.callsStoredFunction(outside, statement))))
         await this.#engines.check(ask, outside, statement);
-      if (waits)
+      if (spans && (readsPlainly || (mayLock && (await this.#engines.readsIndirectly(outside, statement)))))
         await branch.awaitEarlierCommits(
           server,
           this.#host,

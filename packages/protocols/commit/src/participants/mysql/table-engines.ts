@@ -31,6 +31,8 @@ interface Catalog {
   /** In lower case, as are `objects`. */
   readonly routines: ReadonlySet<string>;
   readonly objects: ReadonlySet<string>;
+  /** The routines, the views and the tables with triggers. A statement that uses them may read any table. */
+  readonly indirect: ReadonlySet<string>;
 }
 
 /** A server without its system tables has no list of routines. */
@@ -48,7 +50,17 @@ async function readCatalog(ask: Ask, database: string): Promise<Catalog> {
   const namesIn = (rows: Catalog["tables"]): string[] => rows.map(([name]) => name!.toLowerCase());
   const tables = await ask(`SELECT table_name, engine ${from("tables", "table", database)}`);
   const routines = namesIn(await shown(ask, `SELECT routine_name ${from("routines", "routine", database)}`));
-  return { tables, routines: new Set(routines), objects: new Set([...routines, ...namesIn(tables)]) };
+  const triggered = await shown(
+    ask,
+    `SELECT event_object_table ${from("triggers", "event_object", database)}`,
+  );
+  const views = tables.filter(([, engine]) => engine === null);
+  return {
+    tables,
+    routines: new Set(routines),
+    objects: new Set([...routines, ...namesIn(tables)]),
+    indirect: new Set([...routines, ...namesIn(triggered), ...namesIn(views)]),
+  };
 }
 
 /**
@@ -155,6 +167,19 @@ export class TableEngines {
 
   #nameOf([database, name]: Table): string {
     return database === this.#database ? name : `${database}.${name}`;
+  }
+
+  /** Triggers and functions read without locks, even within a statement that writes or locks. */
+  async readsIndirectly(outside: Ask, statement: Statement): Promise<boolean> {
+    let tokens: string[] | undefined;
+    for (const { reached } of await this.#reachesOf(outside, statement))
+      for (const database of reached) {
+        const { indirect } = await this.#catalogOf(outside, database);
+        if (indirect.size === 0) continue;
+        tokens ??= tokensOf(statement.text, "mysql").map((token) => textOf(token).toLowerCase());
+        if (tokens.some((token) => indirect.has(token))) return true;
+      }
+    return false;
   }
 
   /** The server's own functions write no table. */

@@ -3,12 +3,12 @@ import type { ConnectionQueue } from "../connection-queue.ts";
 import { ignore } from "../database-server.ts";
 import type { DriverQuery } from "../driver-query.ts";
 import { awaitEarlierCommits } from "../earlier-commits.ts";
-import { locksExplicitly } from "../explicit-locks.ts";
 import type { ParticipantHost } from "../participant.ts";
 import type { Claim } from "../pool-observer.ts";
 import { accessOf } from "../statement-access.ts";
 import { resourceOf } from "../waits.ts";
 import type { Ask } from "./finish-prepared.ts";
+import { keepsSnapshot, simpleStatementOf, skipsLocked, type TableKeys } from "./keyed-statements.ts";
 import { LocalSettings } from "./local-settings.ts";
 import type { PostgresClient, PostgresResult } from "./postgres-pool.ts";
 import { type Backend, isServerError, type Mark, type Server } from "./server.ts";
@@ -16,9 +16,6 @@ import { statementsOf } from "./setting-changes.ts";
 
 const preparedQuery = `SELECT string_agg(gid, ' ') AS gids, current_setting('transaction_isolation') AS level
   FROM pg_prepared_xacts WHERE database = current_database() AND gid LIKE 'coterie:%'`;
-
-/** At these levels, the first query takes the snapshot for all others. */
-const keepsSnapshot = /repeatable|serializable/;
 
 /** The query was not sent, so the connection is still usable. */
 class Refusal extends Error {}
@@ -56,8 +53,7 @@ export class Connection {
   prepareSent = false;
   /** Undefined until the transaction has begun. */
   backend: Backend | undefined;
-  /** How many of the transaction's `explicitLocks` were taken here. */
-  #explicitLocks = 0;
+  readonly #keys: TableKeys;
   readonly #pool: ConnectionQueue<PostgresClient>;
   readonly #claim: Claim;
   readonly #localSettings: LocalSettings = new LocalSettings();
@@ -66,7 +62,8 @@ export class Connection {
   /** LOCK TABLE has ended the preamble, and no query has used rows yet. */
   #hasOnlyLocked = false;
 
-  constructor(pool: ConnectionQueue<PostgresClient>, claim: Claim, prefix: string) {
+  constructor(pool: ConnectionQueue<PostgresClient>, claim: Claim, prefix: string, keys: TableKeys) {
+    this.#keys = keys;
     this.#pool = pool;
     this.#claim = claim;
     claim.isBusy = () => this.isBusy;
@@ -120,17 +117,14 @@ export class Connection {
   perform(
     server: Server,
     host: ParticipantHost | undefined,
-    { text, values, options, inner, explicitLocks = 0 }: DriverQuery,
+    { text, values, options, inner }: DriverQuery,
     spans: boolean,
   ): Promise<PostgresResult> {
     const statements = statementsOf(text, values);
     const changes = statements.flatMap((one) => one.changes);
-    const locks = locksExplicitly(text);
-    // A statement that writes or locks does not see the rows that a prepared transaction adds to its WHERE.
-    const isUnderLock = !locks && explicitLocks > this.#explicitLocks;
-    if (locks) this.#explicitLocks++;
     const access = spans ? accessOf(text, "postgres") : undefined;
-    const waits = access?.readsPlainly || (isUnderLock && access?.mayLock);
+    // Even a statement that writes or locks does not see the rows that a prepared transaction adds to its WHERE.
+    const mayMiss = access?.readsPlainly || (access?.mayLock && !skipsLocked(text));
     const sets = statements.some(({ canRepeat }) => canRepeat);
     return this.#inTurn(async (client) => {
       const ask: Ask = (own, given) => {
@@ -142,7 +136,8 @@ export class Connection {
         return ask(own, given);
       };
       await this.#localSettings.before(askAndRecord, inner, changes);
-      if (waits) await this.#awaitEarlierCommits(server, host, ask, sets);
+      const isKeyed = mayMiss && !access!.readsPlainly && (await this.#isKeyed(text, host, ask));
+      if (mayMiss && !isKeyed) await this.#awaitEarlierCommits(server, host, ask, sets);
       const copied = values && [...values];
       const others = statements.filter(({ canRepeat }) => !canRepeat);
       // No query may precede the choice of an isolation level.
@@ -155,8 +150,22 @@ export class Connection {
         this.#preamble = undefined;
       }
       // `pg` also accepts an object. `PostgresClient` does not require that, because only `asPgPool` needs it.
-      return ask(options === undefined ? text : ({ ...options, text } as unknown as string), copied);
+      const send = (): Promise<PostgresResult> =>
+        ask(options === undefined ? text : ({ ...options, text } as unknown as string), copied);
+      const result = await send();
+      if (!isKeyed || result.rowCount !== 0 || result.command === "INSERT") return result;
+      // The statement has had no effect, and a prepared transaction may add its row.
+      await this.#awaitEarlierCommits(server, host, ask, false);
+      return send();
     });
+  }
+
+  /** Whether the statement depends only on the row with one key, and takes no snapshot that later statements would use. */
+  async #isKeyed(text: string, host: ParticipantHost | undefined, ask: Ask): Promise<boolean> {
+    const statement = simpleStatementOf(text);
+    if (statement === undefined || this.#hasOnlyLocked) return false;
+    if (this.#preamble?.some(([earlier]) => keepsSnapshot.test(earlier))) return false;
+    return this.#keys.cover(statement, this.#preamble !== undefined, ask, host?.clock.now() ?? 0);
   }
 
   #refuseIfEnded(): void {

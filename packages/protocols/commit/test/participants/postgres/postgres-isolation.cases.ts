@@ -50,11 +50,11 @@ onPostgres("a plain read waits for an earlier prepared transaction, at each isol
   }
 });
 
-onPostgres("only plain reads across databases ask, and only Coterie's transactions delay them", async (t) => {
+onPostgres("only reads across databases ask, and only Coterie's transactions delay them", async (t) => {
   const { admin, participant, on, looks } = await open(t);
   await admin.query("BEGIN; PREPARE TRANSACTION 'foreign'");
   await on(1, false).query(read);
-  for (const text of [`${read} FOR UPDATE`, add]) await on(1).query(text);
+  for (const text of [`${read} FOR UPDATE`, add]) await on(1, false).query(text);
   t.is(looks(), 0);
   await on(1).query(read);
   t.is(looks(), 1);
@@ -152,38 +152,70 @@ onPostgres("a text can set the isolation level before its plain read", async (t)
   await participant.abort(id(1));
 });
 
-onPostgres(
-  "under an explicit lock elsewhere, FOR UPDATE waits for rows that are being inserted",
-  async (t) => {
-    const [west, east] = [await open(t), await open(t, 1)];
-    await using host = await createHost({
-      id: "b",
-      listen: "tcp://127.0.0.1:*",
-      directory: temporaryFolder(t),
-    });
-    const [locks, rows] = [west.create(), east.create()];
-    await using coordinator = await createCoordinator(host, {
-      participants: [locks, rows],
-      timeoutMs: 30_000,
-    });
-    for (const [n, lock] of ["SELECT pg_advisory_xact_lock(7)", "LOCK tally"].entries()) {
-      await east.on(1).query("INSERT INTO tally VALUES ($1)", [n + 1]);
-      await east.participant.prepare(id(1), []);
-      const before = east.looks();
-      let hasEnded = false;
-      const reader = coordinator
-        .transaction(async (tx) => {
-          await tx.on(locks).query(lock);
-          await tx.on(locks).query(add);
-          return (await tx.on(rows).query(`${read} WHERE n > $1 FOR UPDATE`, [n])).rowCount;
-        })
-        .finally(() => (hasEnded = true));
-      await until(() => hasEnded || east.looks() > before + 1);
-      await east.participant.commit(id(1));
-      t.like(await reader, { result: 1 });
-    }
-  },
-);
+async function withSeats(t) {
+  const opened = await open(t);
+  await opened.admin.query(`CREATE TABLE seat (id int PRIMARY KEY, n int); INSERT INTO seat VALUES (1, 0), (2, 0);
+    CREATE TABLE booking (seats bigint);
+    CREATE FUNCTION seats() RETURNS bigint LANGUAGE sql AS 'SELECT count(*) FROM seat';
+    CREATE FUNCTION book() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.seats = seats(); RETURN NEW; END';
+    CREATE TRIGGER book BEFORE INSERT ON booking FOR EACH ROW EXECUTE FUNCTION book()`);
+  t.teardown(async () => {
+    for (const serial of [1, 2]) await opened.participant.abort(id(serial));
+    await opened.admin.query("DROP TABLE seat, booking; DROP FUNCTION seats, book");
+  });
+  return opened;
+}
+
+onPostgres("searches, triggers and functions see the row that an earlier transaction adds", async (t) => {
+  const { admin, participant, on, looks } = await withSeats(t);
+  for (const texts of [
+    ["SELECT id AS n FROM seat WHERE n = 7 FOR UPDATE"],
+    ["SELECT id AS n FROM seat WHERE id = 3 FOR UPDATE"],
+    ["UPDATE seat SET n = n - 4 WHERE id = 3 RETURNING n"],
+    ["WITH gone AS (DELETE FROM seat RETURNING id) SELECT max(id) AS n FROM gone"],
+    ["SELECT id AS n FROM seat WHERE id = 1 OR n = 7 ORDER BY id DESC FOR UPDATE"],
+    ["SELECT id AS n FROM seat WHERE n = 0 AND id = 1 OR id = 3 ORDER BY id DESC FOR UPDATE"],
+    ['SELECT id AS n FROM seat WHERE "id" = "id" ORDER BY id DESC FOR UPDATE'],
+    ["INSERT INTO booking VALUES (0) RETURNING seats::int AS n"],
+    ["UPDATE seat SET n = seats() WHERE id = 1 RETURNING n"],
+    [
+      "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ",
+      "UPDATE seat SET n = 1 WHERE id = 1",
+      "SELECT max(id) AS n FROM seat",
+    ],
+  ]) {
+    await on(1).query("INSERT INTO seat VALUES (3, 7)");
+    await participant.prepare(id(1), []);
+    const before = looks();
+    let hasEnded = false;
+    const results = Promise.all(texts.map((text) => on(2).query(text))).finally(() => (hasEnded = true));
+    await until(() => hasEnded || looks() > before + 1);
+    await participant.commit(id(1));
+    t.is((await results).at(-1).rows[0]?.n, 3, texts.join());
+    await participant.abort(id(2));
+    await admin.query("DELETE FROM seat WHERE id = 3");
+  }
+});
+
+onPostgres("a transaction in doubt delays no statement for another row's key", async (t) => {
+  const { participant, on, looks } = await withSeats(t);
+  await on(1).query("UPDATE seat SET n = 1 WHERE id = 1");
+  await participant.prepare(id(1), []);
+  for (const [text, ...values] of [
+    ["SELECT n FROM seat WHERE id = 2 FOR UPDATE"],
+    ["SELECT s.n FROM public.seat AS s WHERE s.id = '2' LIMIT 1 FOR SHARE;"],
+    ["UPDATE seat SET n = n + $1 WHERE id = $2::int AND (n >= 0 OR n IS NULL)", 1, 2],
+    [
+      'UPDATE "public"."seat" SET "n" = ("seat"."n" - 1) WHERE ("public"."seat"."id" = $1 AND 1=1) RETURNING "n"',
+      2,
+    ],
+    ["INSERT INTO seat (id, n) VALUES (4, abs(-1)) ON CONFLICT (id) DO UPDATE SET n = 2"],
+    ["DELETE FROM seat WHERE id = 4"],
+    ["SELECT id FROM seat FOR UPDATE SKIP LOCKED"],
+  ])
+    t.is((await on(2).query(text, values)).rowCount, 1, text);
+  t.is(looks(), 0);
+});
 
 onPostgres("a local setting of a function or trigger ends with its $transaction", async (t) => {
   const { admin, participant, on } = await open(t);
