@@ -1,7 +1,7 @@
 import { nextInstant } from "@coterie/log-engine";
 import { Deadline, endsWithin, errorText, sleep } from "@coterie/node-kit";
 import type { Method } from "@coterie/node-kit/rpc";
-import type { Cancel } from "@coterie/ports";
+import type { Cancel, NodeId } from "@coterie/ports";
 import { committedLogOf } from "@coterie/replication/internal";
 import { nodeCall } from "@coterie/service-kit/internal/node";
 import type { BackupStatus } from "../../cluster.ts";
@@ -80,6 +80,7 @@ export class ContinuousBackup implements Disposable {
   /** Set while a node that closes has not uploaded its last writes. */
   #owesUpload = false;
   #hasEndedAlone = false;
+  #hasEndedAsOnlyVoter = false;
   #cancel: Cancel = () => {};
 
   constructor(parts: UploaderParts) {
@@ -421,6 +422,7 @@ export class ContinuousBackup implements Disposable {
       uploader.noteStop();
       if (!this.#owesUpload) await ends(round());
       if (uploader.documents.problem !== undefined) this.#owesUpload = true;
+      this.#hasEndedAsOnlyVoter = true;
       this.#hasEndedAlone = this.#parts.record.inspect().members.all.length === 1;
       this[Symbol.dispose]();
     }
@@ -431,9 +433,17 @@ export class ContinuousBackup implements Disposable {
     return this.#isAlone || (!this.#hasSuccessor && this.#error instanceof BucketError);
   }
 
-  /** Call this after `flush`. Throws `ClusterBackupError` if the backup lacks writes that no other node will upload. */
-  demandUploaded(): void {
+  /**
+   * Call this after `flush`. Throws `ClusterBackupError` if the backup may lack writes that no other node will upload. `holders` are
+   * the other nodes with shards.
+   */
+  demandUploaded(holders: readonly NodeId[]): void {
     const { host, settings, tell } = this.#parts;
+    if (this.#hasEndedAsOnlyVoter && holders.length > 0) {
+      const text = `${host.id} is the only voter, so the backup at ${settings.bucket.url} lacks what the shards on ${holders.join(", ")} commit after its last upload. Keep all folders, and start ${host.id} again. For a complete backup, let these nodes leave the cluster first.`;
+      tell(text, true);
+      throw new ClusterBackupError(text, { cause: this.#error });
+    }
     // A program that holds the content of a document can change it at any time.
     if (this.#hasEndedAlone && this.#uploader?.documents.areDue) this.#owesUpload = true;
     if (!this.#owesUpload || !this.#uploader) return;

@@ -66,6 +66,12 @@ export class ShardKeeper implements Disposable {
     return this.#placed.places;
   }
 
+  /** The other nodes that vote in a shard, or that are about to. */
+  get otherHolders(): readonly NodeId[] {
+    const holders = new Set([...this.places, ...this.shards.map(({ voters }) => voters)].flat());
+    return [...holders].filter((id) => id !== this.#parts.host.id);
+  }
+
   /** Called when the store has opened. */
   start(store: Store): void {
     const { host, wanted } = this.#parts;

@@ -1,6 +1,7 @@
 // A lone node closes while its program still writes.
 import test from "ava";
 import { Site } from "../../support/backup-site.ts";
+import { put } from "../../support/backups.ts";
 import { addressOf, codeOf, sleep } from "../../support/nodes.ts";
 
 async function withSlowBucket(settings = {}) {
@@ -126,3 +127,19 @@ test("last upload: has each write that a spare node has forwarded and acknowledg
   t.true(count > 3);
   t.is(await site.read(), String(count));
 });
+
+for (const leaves of [false, true])
+  test(`last upload: close ${leaves ? "succeeds once a spare node with a shard has left" : "throws while a spare node has a shard"}`, async (t) => {
+    const settings = { store: { shards: 4, replicas: 1 }, steadyMs: 0 };
+    const site = await withSlowBucket(settings);
+    await site.start("b", { ...settings, founders: [], seeds: [addressOf("a")] });
+    const groups = () => Object.values(site.world.node("a").status().groups);
+    t.true(await site.world.until(() => groups().some(({ voters }) => String(voters) === "b"), 60_000));
+    await site.world.runFor(3_000);
+    await put(site.nodes, "last", "b");
+    if (leaves) await site.nodes.ask("b", (node) => node.leave());
+    const closing = site.nodes.ask("a", (node) => node.close());
+    if (leaves) await closing;
+    else await t.throwsAsync(closing, { code: "CLUSTER_BACKUP", message: /shards on b.*leave/ });
+    t.is(await site.read(), "last");
+  });
