@@ -4,6 +4,7 @@ import "./backup/upload/uploads.cases.ts";
 import "./backup/upload/last-upload.cases.ts";
 import "./backup/retention/maintenance.cases.ts";
 import "./backup/upload/bucket-limits.cases.ts";
+import "./backup/upload/former-uploader.cases.ts";
 import "./backup/ownership/branches.cases.ts";
 import "./backup/ownership/fence.cases.ts";
 import "./backup/ownership/rivals.cases.ts";

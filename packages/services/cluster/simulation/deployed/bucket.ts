@@ -11,8 +11,6 @@ export interface BucketRequest {
   readonly name: string;
 }
 
-export type Leader = { readonly leader: NodeId | null; readonly term: number };
-
 /** A bucket in memory that all machines of a world reach. */
 export class SimulatedBucket {
   readonly objects: Map<string, Uint8Array> = new Map();
@@ -38,8 +36,8 @@ export class SimulatedBucket {
     return [base, ...this.names(base.replace(/bases\/(\d+).*/, "parts/$1"))];
   }
 
-  /** The bucket as one process uses it. Only the newest `leader` may complete a full copy, within one term. */
-  at(host: Host, leader?: () => Leader | undefined): Bucket {
+  /** The bucket as one process uses it. */
+  at(host: Host): Bucket {
     const { objects } = this;
     const random = host.random.fork("bucket");
     const serve = async <Value>(
@@ -49,10 +47,8 @@ export class SimulatedBucket {
     ): Promise<Value> => {
       const request = { from: host.id, method, name };
       const fault = this.fault?.(request, () => random.float());
-      const before = method === "create" && name.startsWith("bases/") && leader?.();
       await sleep(host.clock, fault === "late" ? 11_000 : random.between(1, fault === "slow" ? 2_000 : 10));
-      const isDeposed = before && (before.leader !== host.id || (leader!()?.term ?? 0) > before.term);
-      if (fault === "refused" || isDeposed) throw new Error("503 Slow Down");
+      if (fault === "refused") throw new Error("503 Slow Down");
       if (fault === "denied") throw new RefusedError("403 Access Denied");
       const value = act();
       this.served.push(request);

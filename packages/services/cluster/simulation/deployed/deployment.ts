@@ -8,7 +8,7 @@ import { recoverOn } from "../../src/recovery/recovery.ts";
 import type { Effect } from "../workload/application.ts";
 import { outcomeOf } from "../workload/audit.ts";
 import type { Call } from "../workload/calls.ts";
-import { type Leader, SimulatedBucket } from "./bucket.ts";
+import { SimulatedBucket } from "./bucket.ts";
 import { type Attempt, Ledger } from "./ledger.ts";
 import { type Environment, type Process, startApplication, startClient, startNode } from "./processes.ts";
 import { clients, type DeployedSettings, backupKey as key } from "./settings.ts";
@@ -98,15 +98,10 @@ export class Deployment implements Environment {
     if (settings.procedure === "move the folders") this.mark = "the first place";
   }
 
-  /** The leader of the cluster's record with the highest term that any node knows. */
-  get newestLeader(): Leader | undefined {
-    const views = this.nodes.flatMap((id) => this.status(id)?.groups.cluster ?? []);
-    return views.filter(({ leader }) => leader).sort((a, b) => b.term - a.term)[0];
-  }
-
-  /** The node that uploads the backup of a healthy cluster. */
+  /** The node that uploads the backup of a healthy cluster: the leader with the highest term that any node knows. */
   get uploader(): NodeId {
-    return this.newestLeader!.leader!;
+    const views = this.nodes.flatMap((id) => this.status(id)?.groups.cluster ?? []);
+    return views.filter(({ leader }) => leader).sort((a, b) => b.term - a.term)[0]!.leader!;
   }
 
   /** The option with which a node restores the continuous backup. */

@@ -13,7 +13,7 @@ import { measureMachine } from "../../src/node/quota/capacity.ts";
 import { startCluster } from "../../src/node/start-cluster.ts";
 import type { NodeStartOptions } from "../../src/node/start-options.ts";
 import { type Application, type Effect, openApplication } from "../workload/application.ts";
-import type { Leader, SimulatedBucket } from "./bucket.ts";
+import type { SimulatedBucket } from "./bucket.ts";
 import { linkTo, serveClients } from "./connections.ts";
 import {
   backupKey,
@@ -45,7 +45,6 @@ export interface Environment {
   readonly bucket: SimulatedBucket;
   readonly windows: Windows;
   readonly nodes: readonly NodeId[];
-  readonly newestLeader: Leader | undefined;
   readonly isCalm: boolean;
   readonly hasSchedule: boolean;
   readonly staging: NodeId | undefined;
@@ -84,8 +83,7 @@ export async function startNode(
     snapshots: { snapshotEntries, trailingEntries },
     ...(!followsDisk && { quotaBytes, journal: { journalSegmentBytes: 65_536, journalBytesMax: 524_288 } }),
     continuousBackup: {
-      // A known issue: a former uploader completes a full copy whose parts its successor deletes.
-      bucket: bucket.at(process.host, settings.meetsKnownFaults ? undefined : () => environment.newestLeader),
+      bucket: bucket.at(process.host),
       key: backupKey,
       retentionMs: retentionOf(settings),
       intervalMs: 500,

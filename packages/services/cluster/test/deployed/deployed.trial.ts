@@ -132,20 +132,15 @@ test.serial("a known issue: full copies wait for a node that has started on a fu
   t.regex(violation!.message, /documents/);
 });
 
-for (const [name, title, symptom] of [
-  // The uploader pauses while its last request is on the way to the bucket.
-  ["late-full-copy", "a former uploader completes a full copy that lacks a part", /parts\/\S+ is missing/],
-  ["gap-after-growing", "the backup gets a gap if the only node with its entries fails", /has a gap/],
-] as const)
-  test.serial(`a known issue: ${title}`, async (t) => {
-    const plan = knownFault(`${name}.json`);
-    const { violation } = await simulate({ ...suite, plan: plan as never, twice: false });
-    t.is(violation?.kind, "backup");
-    t.regex(violation!.message, symptom);
-    const drawn = { ...plan, settings: { ...plan.settings, meetsKnownFaults: false } };
-    const report = await simulate({ ...suite, plan: drawn as never, twice: false });
-    t.true(report.ok, report.story);
-  });
+test.serial("a known issue: the backup gets a gap if the only node with its entries fails", async (t) => {
+  const plan = knownFault("gap-after-growing.json");
+  const { violation } = await simulate({ ...suite, plan: plan as never, twice: false });
+  t.is(violation?.kind, "backup");
+  t.regex(violation!.message, /has a gap/);
+  const drawn = { ...plan, settings: { ...plan.settings, meetsKnownFaults: false } };
+  const report = await simulate({ ...suite, plan: drawn as never, twice: false });
+  t.true(report.ok, report.story);
+});
 
 // In the first plan, a replaced uploader also wakes up while its successor uploads a full copy.
 for (const name of ["uploader-without-a-vote", "start-on-a-full-disk"])

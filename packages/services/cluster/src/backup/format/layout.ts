@@ -109,6 +109,8 @@ export interface SegmentHeader {
   readonly versions: Readonly<Record<string, number>>;
   /** The name of the run's latest complete base. */
   readonly base?: string | undefined;
+  /** The `first` of the latest base that has a point. Its uploader may still complete it, even after a takeover. */
+  readonly copyFrom?: number | undefined;
   /** The size of the segments since that base. */
   readonly bytes: number;
   /** The latest segment with digests, unless a base has followed it. */

@@ -17,6 +17,8 @@ interface MaintenanceWork {
   readonly merges: boolean;
   /** Parts from this `first` on may belong to an upload of the caller that still runs. */
   readonly ownFrom: number;
+  /** The branch's last segment, if the caller has appended it. Other uploaders then give up their bases without a point. */
+  readonly appended?: Link | undefined;
   readonly ownership?: Pick<Ownership, "ancestry">;
 }
 
@@ -104,7 +106,7 @@ export class Maintenance {
     last: Link,
     base: Base | undefined,
     needed: number,
-    { merges, ownFrom, ownership }: MaintenanceWork,
+    { merges, ownFrom, appended, ownership }: MaintenanceWork,
   ): Promise<void> {
     const { host, settings } = this.#parts;
     const { url } = archive;
@@ -115,16 +117,18 @@ export class Maintenance {
     const { inventory, merger } = this.#branch;
     const now = { time: host.clock.wall(), steadyTime: this.steadyTime(last) };
     const { bases, complete, losses } = await inventory.take(archive, last);
-    this.#note(losses);
-    this.#toldLosses = new Set(losses.map(({ text }) => text));
-    // An earlier uploader may have ended in the middle of a base. A later one begins its bases after `last`.
-    const newest = Math.max(
-      ...[bases.at(-1), base, parseBaseName(last.header.base ?? "")].map((one) => one?.first ?? 0),
-    );
-    await this.#delete(removeParts(archive, newest + 1, Math.min(last.number, ownFrom - 1)));
-    if (!bases[0] || !base) return;
     const usable = complete.filter(({ point }) => point <= needed);
     const oldest = oldestNeeded(usable, now, settings.retentionMs);
+    // A former uploader may complete a base that has already expired.
+    this.#note(losses.filter(({ number }) => number >= (oldest?.first ?? 0)));
+    this.#toldLosses = new Set(losses.map(({ text }) => text));
+    // An earlier uploader may have ended in the middle of a base. A later one begins its bases after `appended`.
+    const newest = Math.max(
+      appended?.header.copyFrom ?? 0,
+      ...[bases.at(-1), base, parseBaseName(last.header.base ?? "")].map((one) => one?.first ?? 0),
+    );
+    await this.#delete(removeParts(archive, newest + 1, Math.min(appended?.number ?? 0, ownFrom - 1)));
+    if (!bases[0] || !base) return;
     const { first } = oldest ?? bases[0];
     const endAt = host.clock.now() + this.#everyMs;
     await merger
@@ -141,8 +145,8 @@ export class Maintenance {
         this.#warn("The backup cannot merge small objects, so a restore takes longer.", error),
       );
     inventory.forgetBefore(first);
-    // The segments before a branch's first base are restorable through its parent.
-    await this.#delete(prune(archive, bases, last.header.branch && !oldest ? 0 : first));
+    // The objects before the first base may belong to a former uploader's base, or be restorable through the branch's parent.
+    await this.#delete(prune(archive, bases, oldest ? first : 0));
     const ancestry = complete.length > 0 && (await ownership?.ancestry());
     if (ancestry && ancestry.line.length > 1)
       await this.#delete(pruneAncestors(ancestry.line, ancestry.neededIn, now, settings.retentionMs));

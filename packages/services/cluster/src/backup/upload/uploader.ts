@@ -190,7 +190,8 @@ export class Uploader implements Disposable {
     // A former leader would take the parts that its successor is uploading for leftovers.
     if (this.#parts.record.status().leader !== this.#parts.host.id) return;
     const needed = this.#ownership.neededIn(this.#branch);
-    const work = { merges, ownFrom: this.#ownFrom, ownership: this.#ownership };
+    const appended = this.#last?.header.writer === this.#writer.id ? this.#last : undefined;
+    const work = { merges, ownFrom: this.#ownFrom, appended, ownership: this.#ownership };
     void this.#maintenance.start(this.#archive, last, this.#base, needed, work);
   }
 
@@ -239,6 +240,11 @@ export class Uploader implements Disposable {
     [this.#branch, this.#fork, this.#isCovered] = [own?.id ?? this.#branch, fork, isCovered];
     this.#last = isRunOpen ? last : (known ?? last);
     if (last !== known) this.#tokens = undefined;
+    // Another uploader has appended, so it may have deleted the parts of a base that is under way.
+    if (last && last.header.writer !== this.#writer.id) {
+      this.#task?.stop.abort();
+      this.#uploaded = undefined;
+    }
     this.#confirmed = began;
   }
 
@@ -347,6 +353,7 @@ export class Uploader implements Disposable {
       clusterVersion: this.#parts.versions.current,
       rival: rival && (stamp.ageMs ?? 0) < rival.untilAgeMs ? rival : undefined,
       isClosed: this.#isClosed,
+      copyFrom: uploaded?.first ?? (fork ? undefined : before?.copyFrom),
       services: Object.keys(record.services),
       counts: countsOf(record.sharding),
       tokens: uploaded || isUnchanged || tokens !== this.#tokens ? record.tokens : undefined,
@@ -465,7 +472,7 @@ export class Uploader implements Disposable {
       throw new Error("Another process has appended to the backup.");
     const { moment, ...state } = taken;
     const stamp = writer.clock.stamp(writer.id, run.first, moment, last.header);
-    const header = { ...common, ...stamp, ...state, run, bytes: 0, isPoint: true };
+    const header = { ...common, ...stamp, ...state, run, copyFrom: run.first, bytes: 0, isPoint: true };
     await this.#append({ number: run.first, header, entries: {}, documents: [] });
     [this.#tokens, this.#uploaded, this.taskError] = [undefined, undefined, undefined];
     writer.gaps++;
@@ -509,7 +516,7 @@ export class Uploader implements Disposable {
     if (!this.#maintenance.isBaseDue(this.#base, last)) return;
     const done = this.#uploadBase(last.header.run, last.number + 1, stop.signal).then(
       (uploaded) => {
-        this.#uploaded = uploaded;
+        if (!stop.signal.aborted) this.#uploaded = uploaded;
         [this.#task, this.taskError, this.#taskFailures] = [undefined, undefined, 0];
       },
       (error: unknown) => {

@@ -45,7 +45,7 @@ test("a restore reaches each point within a merged object [slow]", async (t) => 
   bucket.before = (step) => (downloads += Number(step.startsWith("read log")));
   await nodes.world.runFor(70_000);
   t.is(downloads, 0);
-  t.deepEqual([bucket.names("merged/").length, bucket.names("log/").length], [1, 32]);
+  t.deepEqual([bucket.names("merged/").length, bucket.names("log/").length], [1, 33]);
   for (const i of [20, 21, 69]) t.is(await greetingIn(bucket, { at: times[i] }), String(i));
   t.deepEqual(await problemsOf(bucket), []);
 });
@@ -66,7 +66,7 @@ for (const at of ["read log/000000000/010", "create merged", "remove log/0000000
     for (let i = 0; i < 40; i++) await kept.append(data);
     kept.restart();
     await kept.round(10 * minuteMs);
-    t.is(kept.bucket.names("log/").length, 32);
+    t.is(kept.bucket.names("log/").length, 33);
     resumed.resolve();
     await former;
     await demandAll(t, kept);
@@ -122,7 +122,7 @@ test("denied deletes cause a warning but no problem, and are made up for later",
   t.deepEqual(await readAll(kept, kept.open(damaged)), numbersOf(kept), "the single segments still serve");
   kept.bucket.before = () => {};
   await kept.round(10 * minuteMs);
-  t.is(kept.bucket.names("log/").length, 32);
+  t.is(kept.bucket.names("log/").length, 33);
 });
 
 test("a lost merged object and a damaged segment each cause one new base", async (t) => {
@@ -263,4 +263,15 @@ test("retention keeps the base before its start, and a base is due in proportion
     [isDue(1, 2e8, 0), isDue(1, 3e8, 0), isDue(1, 1e9, 3), isDue(1, 1e9, 3, 5e8)],
     [false, true, false, true],
   );
+});
+
+test("a former uploader may complete the first base after its successor's", async (t) => {
+  const kept = new KeptBackup();
+  await kept.append(data);
+  const late = { ...kept.last.header, id: "late", first: 1, point: 1, parts: 1 };
+  await kept.archive.addPart(late, 0, []);
+  for (let i = 0; i < 2; i++) await kept.round(10 * minuteMs, data);
+  await kept.archive.addBase(late);
+  await kept.round(10 * minuteMs);
+  t.deepEqual([kept.bucket.names("parts/").length, kept.lines], [2, []]);
 });

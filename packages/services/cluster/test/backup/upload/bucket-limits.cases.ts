@@ -22,6 +22,8 @@ for (const restarts of [false, true])
       await put(nodes, String(i));
       await nodes.world.runFor(2_000);
     }
+    // The segment before the first copy would expire earlier, and make room.
+    bucket.objects.delete("log/000000000/001");
     const countMax = bucket.objects.size;
     bucket.before = (step) => {
       if (step.startsWith("create") && bucket.objects.size >= countMax) throw new Error("ENOSPC");
