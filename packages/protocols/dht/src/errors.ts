@@ -71,7 +71,7 @@ export class TooFewHoldersError extends TimeoutError {
  * deleted while this node was away, or they have never had the value. The table has stopped on this node, and keeps its folder.
  * - May have happened: yes
  * - What to do: Start the table with `whenAwayTooLong: "discard"`, which drops such values. If this node may have the only copies
- *   of acknowledged writes, copy its folder first.
+ *   of acknowledged writes, copy its folder first, or give a Kademlia table `"keep"`.
  */
 export class AwayTooLongError extends Error {
   readonly code = "DHT_AWAY_TOO_LONG";
@@ -81,7 +81,7 @@ export class AwayTooLongError extends Error {
 
   constructor(table: string, key: string) {
     super(
-      `The table "${table}" has stopped on this node, which was away for longer than tombstones are kept, has an old backup, or has belonged to a second table. The other nodes lack its value of ${JSON.stringify(key)}, and may have deleted it. To drop such values and go on, start the table with whenAwayTooLong: "discard". If this node may have the only copies of acknowledged writes, copy its folder first.`,
+      `The table "${table}" has stopped on this node, which was away for longer than tombstones are kept, has an old backup, or has belonged to a second table. The other nodes lack its value of ${JSON.stringify(key)}, and may have deleted it. To drop such values and go on, start the table with whenAwayTooLong: "discard". If this node may have the only copies of acknowledged writes, copy its folder first, or give a Kademlia table "keep".`,
     );
   }
 

@@ -98,6 +98,12 @@ export interface KademliaOwnOptions {
   readonly paths?: number;
   /** How often a node looks for new neighbors and hands off the values that those neighbors own. Default: 10,000. */
   readonly repairIntervalMs?: number;
+  /**
+   * What a node does with old values that the others may have deleted while it was away: `stop` with `AwayTooLongError`,
+   * `discard` them, or `keep` them. With `auto`, it stops, but with a `keepDeletedMs` of `Infinity` or less than 10 days, it
+   * discards those that a neighbor lacks. Default: `auto`.
+   */
+  readonly whenAwayTooLong?: "auto" | "stop" | "discard" | "keep";
 }
 
 /** Options of `createKademlia`. */
@@ -233,6 +239,16 @@ export const optionTable: OptionTable<DhtOptions<unknown>> = {
   handoffBytesPerSecond: { default: 16 * 2 ** 20 },
 };
 
+/** Turns `auto` into `stop`, unless tombstones can go within minutes. A longer restart would then stop a node. */
+export function whenAwayTooLongOf<Choice extends string>(settings: {
+  readonly keepDeletedMs: number;
+  readonly whenAwayTooLong: Choice;
+}): Choice | "stop" {
+  const { keepDeletedMs, whenAwayTooLong } = settings;
+  const keepsLong = Number.isFinite(keepDeletedMs) && keepDeletedMs >= defaultKeepDeletedMs;
+  return whenAwayTooLong === "auto" && keepsLong ? "stop" : whenAwayTooLong;
+}
+
 /** Rejects arrays, such as Kademlia's list of seeds, because their indexes would be accepted as node ids. */
 const isNodes = (value: unknown): boolean =>
   typeof value === "object" &&
@@ -266,6 +282,7 @@ export const kademliaOwnTable: OptionTable<KademliaOwnOptions> = {
   parallel: { default: 3, whole: true, min: 1, max: 64 },
   paths: { default: 1, whole: true, min: 1, max: 16 },
   repairIntervalMs: { default: 10_000 },
+  whenAwayTooLong: { default: "auto", oneOf: ["auto", "stop", "discard", "keep"] },
 };
 
 /** Defaults and limits of the options of `createKademlia`. */

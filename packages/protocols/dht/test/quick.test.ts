@@ -6,6 +6,7 @@ import "./node/codecs.cases.ts";
 import "./drawings.cases.ts";
 import "./chord/golden.cases.ts";
 import "./identifiers.cases.ts";
+import "./kademlia/kademlia-absences.cases.ts";
 import "./kademlia/kademlia-parts.cases.ts";
 import "./node/overlay-nodes.cases.ts";
 import "./rebalancing/handover.cases.ts";

@@ -104,8 +104,9 @@ export function kademliaCodec(limits: WireLimits & { readonly contacts: number }
     demand(address.length <= addressLengthMax, "an address is too long");
     if (kind?.$case === "search") checkIdentifier(kind.value.id);
     else if (kind?.$case === "nearby") {
-      const { contacts, entry, forgottenMs } = kind.value;
+      const { contacts, entry, forgottenMs, seenWallMs } = kind.value;
       checkTime(forgottenMs);
+      checkTime(seenWallMs);
       demand(contacts.length <= 2 * limits.contacts, "there are too many contacts");
       contacts.forEach(checkContact);
       if (entry) checkEntry(entry, limits);

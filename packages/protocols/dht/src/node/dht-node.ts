@@ -5,9 +5,8 @@ import { DhtCore, type DhtCoreOptions } from "../core/dht-core.ts";
 import type { Identifier } from "../core/identifiers.ts";
 import { placementByMembers } from "../core/placement/member-placement.ts";
 import { placementByNeighbours } from "../core/placement/ring-placement.ts";
-import { defaultKeepDeletedMs } from "../core/storage/replica.ts";
 import type { DhtMessage } from "../gen/dht.ts";
-import { type DhtOptions, isRing, optionTable, tableSettings } from "../options.ts";
+import { type DhtOptions, isRing, optionTable, tableSettings, whenAwayTooLongOf } from "../options.ts";
 import { dhtCodec } from "./codecs.ts";
 import type { Chord, DhtNode, Ring } from "./dht.ts";
 import { openTable } from "./open-table.ts";
@@ -53,10 +52,7 @@ export async function createDht<Value = unknown>(
     hasCopies: settings.copies > 1 && !(Array.isArray(members) && members.every((id) => id === host.id)),
   });
   const canBeReplaced = !Array.isArray(members);
-  // If tombstones can go within minutes, a longer restart would stop a node.
-  const keepsLong = Number.isFinite(settings.keepDeletedMs) && settings.keepDeletedMs >= defaultKeepDeletedMs;
-  const whenAwayTooLong =
-    settings.whenAwayTooLong === "auto" && keepsLong ? "stop" : settings.whenAwayTooLong;
+  const whenAwayTooLong = whenAwayTooLongOf(settings);
   const core = new DhtCore({
     ...settings,
     ...forCore,

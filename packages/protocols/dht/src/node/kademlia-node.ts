@@ -2,7 +2,7 @@ import { type Closable, closable, type Host, requireHost, sleep } from "@coterie
 import type { OptionTable } from "@coterie/options";
 import { KademliaCore } from "../core/kademlia/kademlia-core.ts";
 import type { KademliaMessage } from "../gen/dht.ts";
-import { type KademliaOptions, kademliaTable, tableSettings } from "../options.ts";
+import { type KademliaOptions, kademliaTable, tableSettings, whenAwayTooLongOf } from "../options.ts";
 import { kademliaCodec } from "./codecs.ts";
 import type { DhtNode } from "./dht.ts";
 import { openTable } from "./open-table.ts";
@@ -28,7 +28,13 @@ export async function createKademlia<Value = unknown>(
   });
   const { address } = host.transport;
   const seeds = settings.seeds.filter((seed) => seed !== address);
-  const core = new KademliaCore({ ...settings, ...forCore, address, isFirst: seeds.length === 0 });
+  const core = new KademliaCore({
+    ...settings,
+    ...forCore,
+    address,
+    isFirst: seeds.length === 0,
+    whenAwayTooLong: whenAwayTooLongOf(settings),
+  });
   await check(core.replica);
   const ownSeeds = new Set<string>();
   const parts = { settings, journal, found: forCore.found, core, channel, seeds, ownSeeds };

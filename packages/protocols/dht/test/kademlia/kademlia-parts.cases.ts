@@ -103,7 +103,13 @@ function returned(keys, members = 3) {
   const replica = kademliaReplicaOf(keys.map((key) => entryOf(key)));
   replica.updateState({ members, seenWallMs: 1 });
   const searches = [];
-  const check = new DeletionCheck(replica, members, (key, done) => searches.push({ key, done }));
+  const told = [];
+  const check = new DeletionCheck(replica, {
+    copies: members,
+    whenAwayTooLong: "auto",
+    search: (key, done) => searches.push({ key, done }),
+    tell: ({ type }) => told.push(type),
+  });
   const answer = (...said) => {
     const nearest = said.map((_, i) => contact(i));
     searches
@@ -111,7 +117,7 @@ function returned(keys, members = 3) {
       .done({ nearest, answers: new Map(nearest.map(({ node }, i) => [node, { said: said[i] }])) });
   };
   check.start();
-  return { replica, check, searches, answer };
+  return { replica, check, searches, answer, told };
 }
 
 test("a returned node drops a value only if a majority answers, and a complete node does not have it", (t) => {
@@ -132,13 +138,24 @@ test("a returned node drops a value only if a majority answers, and a complete n
   t.deepEqual(
     [after(3, unsure), after(3, unsure, {}), after(1, {}), after(1)],
     [
-      [1, true],
+      [1, false],
       [undefined, true],
       [1, true],
       [1, true],
     ],
   );
   t.deepEqual(after(3, {}, { entry: entryOf("k", 7) }), [7, true]);
+});
+
+test("a returned node stops if the other holders have missed dropped tombstones too, and waits for one that has not", (t) => {
+  const toldWith = (seenWallMs) => {
+    const { replica, check, answer, told } = returned(["k"]);
+    replica.updateState({ forgottenMs: 5 });
+    answer({ unverified: true, seenWallMs });
+    t.true(check.has("k"));
+    return told;
+  };
+  t.deepEqual([toldWith(4), toldWith(5)], [["awayTooLong"], []]);
 });
 
 test("a returned node checks sixteen keys at a time, skips those that have arrived, and repeats the rest", (t) => {

@@ -23,6 +23,8 @@ export class Table {
   /** Pairs of nodes whose messages are lost, as `a>b`. */
   cut = new Set();
   settled = new Set();
+  /** A Kademlia node does not store that it has stopped. */
+  #awayTooLong = new Set();
   /** How far each node's wall clock is ahead. */
   skews = new Map();
   /** The members that a node sees, if they differ from `members`. */
@@ -45,6 +47,7 @@ export class Table {
   start(id, records = this.#disks.get(id) ?? []) {
     const epoch = (this.#epochs.get(id) ?? 0) + 1;
     this.#epochs.set(id, epoch);
+    this.#awayTooLong.delete(id);
     this.#disks.set(id, [...records]);
     const wall = () => 1_000_000 + this.now + (this.skews.get(id) ?? 0);
     const stamps = records.flatMap(({ kind }) => (kind.$case === "entry" ? [kind.value.stamp] : []));
@@ -155,7 +158,10 @@ export class Table {
         core.routeFound(effect.number, this.#route(effect.id), this.now);
         this.#pump(id);
       } else if (effect.type === "settled") this.settled.add(id);
-      else if (effect.type === "found") this.#ended.get(id).set(effect.number, effect);
+      else if (effect.type === "awayTooLong" && this.kind === "kademlia") {
+        this.#awayTooLong.add(id);
+        this.stop(id);
+      } else if (effect.type === "found") this.#ended.get(id).set(effect.number, effect);
       else if (effect.call) this.#ended.get(id).set(effect.call.number, effect);
     };
     for (const effect of core.drain()) perform(effect);
@@ -245,6 +251,7 @@ export class Table {
 
   /** The nodes that have stopped with `AwayTooLongError`. */
   get stopped() {
+    if (this.kind === "kademlia") return [...this.#awayTooLong];
     return [...this.#cores].flatMap(([id, { replica }]) =>
       replica.state.refusedKey === undefined ? [] : id,
     );

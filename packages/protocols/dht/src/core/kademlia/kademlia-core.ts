@@ -8,7 +8,7 @@ import { identifierOf } from "../identifiers.ts";
 import { majority } from "../placement/member-placement.ts";
 import type { Content } from "../storage/entry.ts";
 import type { TableCore, TableCoreOptions, TableEffect } from "../table-core.ts";
-import { DeletionCheck } from "./deletion-check.ts";
+import { DeletionCheck, type DeletionCheckParts } from "./deletion-check.ts";
 import { KademliaRebalancer } from "./kademlia-rebalancer.ts";
 import { KademliaReplica } from "./kademlia-replica.ts";
 import { type Peer, Peers } from "./peers.ts";
@@ -21,6 +21,7 @@ export interface KademliaCoreOptions extends TableCoreOptions, RouterOptions {
   /** Whether this is the first node, which does not have to find others before it replies. */
   readonly isFirst: boolean;
   readonly repairIntervalMs: number;
+  readonly whenAwayTooLong: DeletionCheckParts["whenAwayTooLong"];
 }
 
 type KademliaEffect = Effect<KademliaMessage, DhtRecord, TableEffect>;
@@ -87,9 +88,12 @@ export class KademliaCore implements TableCore<KademliaMessage> {
     });
     this.#peers = new Peers(this.#router.table);
     this.#calls = new ClientCalls({ ...options, pauseMs, tell });
-    this.#deletionCheck = new DeletionCheck(this.replica, copies, (key, done) =>
-      this.#router.search(identifierOf(key), 2 * copies, key, done),
-    );
+    this.#deletionCheck = new DeletionCheck(this.replica, {
+      copies,
+      whenAwayTooLong: options.whenAwayTooLong,
+      search: (key, done) => this.#router.search(identifierOf(key), 2 * copies, key, done),
+      tell,
+    });
     this.#rebalancer = new KademliaRebalancer({
       replica: this.replica,
       self,
@@ -449,10 +453,11 @@ export class KademliaCore implements TableCore<KademliaMessage> {
   }
 
   /** This node's entry for a key, unless the key may have been deleted during a long absence. */
-  #entryOf(key: string): Pick<Nearby, "entry" | "unverified" | "wallMs"> {
+  #entryOf(key: string): Pick<Nearby, "entry" | "unverified" | "seenWallMs" | "wallMs"> {
     const unverified = this.#deletionCheck.has(key);
     const entry = unverified ? undefined : this.replica.get(key);
-    return { entry, unverified, wallMs: key === "" ? undefined : this.replica.clockFor(key) };
+    const seenWallMs = unverified ? this.replica.state.seenWallMs : undefined;
+    return { entry, unverified, seenWallMs, wallMs: key === "" ? undefined : this.replica.clockFor(key) };
   }
 
   #send(to: NodeId, number: number, kind: Kind): void {
