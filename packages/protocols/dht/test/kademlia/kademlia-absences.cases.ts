@@ -72,3 +72,23 @@ test("kademlia: a table that was off for long starts, also with a node that had 
     t.deepEqual([table.get("n3", "k"), table.holders("k").length, table.stopped], ["kept", 3, []]);
   }
 });
+
+test("kademlia: a spare copy does not return if its node restarts while the tombstone is dropped", (t) => {
+  const table = new Table(3, { kind: "kademlia", keepDeletedMs: 30_000, bytesMax: 1_000 });
+  table.put("n1", "k", "old");
+  for (const id of ["n4", "n5", "n6"]) table.join(id);
+  table.run(15_000);
+  const owners = table.lookup("n1", "k");
+  const spare = table.holders("k").find((id) => !owners.includes(id));
+  table.delete("n1", "k");
+  table.run(20_000);
+  t.is(table.core("n6").replica.store.get("k"), undefined, "a node without a copy stores no tombstone");
+  table.stop(spare);
+  table.run(12_000);
+  for (let i = 0; i < 6; i++) table.put("n6", `o${i}`, "x");
+  table.run(10_000);
+  t.is(table.core(owners[0]).replica.store.get("k"), undefined);
+  table.start(spare);
+  table.run(15_000);
+  t.is(table.get("n6", "k"), undefined);
+});

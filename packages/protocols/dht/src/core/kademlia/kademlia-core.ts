@@ -104,8 +104,8 @@ export class KademliaCore implements TableCore<KademliaMessage> {
       now: () => this.#router.now,
       changed: () => this.#router.table.changed(),
       isUnverified: (key) => this.#deletionCheck.has(key),
-      give: (to, entries, done) =>
-        this.#give(to, { entries: [...entries], copiedFrom: 0 }, (answer) => {
+      give: (to, entries, done, forSpares) =>
+        this.#give(to, { entries: [...entries], copiedFrom: 0, forSpares }, (answer) => {
           const written = answer?.$case === "stored" ? answer.value : undefined;
           done(written !== undefined && (!written.full || !!written.unmerged), written?.unmerged?.keys);
         }),
@@ -443,7 +443,8 @@ export class KademliaCore implements TableCore<KademliaMessage> {
     }
     if (this.replica.isDiskFull)
       return this.#send(to, number, { $case: "stored", value: { newer: [], full: true, status } });
-    const { entries, copiedFrom } = question.value;
+    const { copiedFrom, forSpares } = question.value;
+    const entries = question.value.entries.filter(({ key }) => !forSpares || this.replica.store.get(key));
     const written = copiedFrom === undefined ? this.replica.accept(entries) : this.replica.copy(entries);
     if (!written.full) for (const { key } of entries) this.#deletionCheck.verified(key);
     const value = { ...written, status };

@@ -21,6 +21,7 @@ export interface KademliaRebalancerParts {
     to: Contact,
     entries: readonly Entry[],
     done: (areKept: boolean, unmerged?: readonly string[]) => void,
+    forSpares?: true,
   ) => void;
   readonly now: () => number;
 }
@@ -32,8 +33,18 @@ interface Known {
   readonly nodes: Set<NodeId>;
   /** Nodes that cannot merge this version into theirs. They do not delay `leave()`. */
   unmerged?: readonly NodeId[];
+  /** Nodes beyond the owners that have applied this tombstone to their spare copy, if they had one. */
+  told?: readonly NodeId[];
   /** Nothing needs to be done until a node within this distance is added or removed. */
   reach?: number | undefined;
+}
+
+/** The entries that a round sends to each node. */
+type Parcels = Map<NodeId, { readonly to: Contact; readonly entries: Entry[] }>;
+
+function addTo(parcels: Parcels, to: Contact, entry: Entry): void {
+  if (!parcels.has(to.node)) parcels.set(to.node, { to, entries: [] });
+  parcels.get(to.node)!.entries.push(entry);
 }
 
 /** After this many rounds all entries are sent again, because other nodes may have lost their copies. */
@@ -69,7 +80,7 @@ export class KademliaRebalancer {
   round(leftWith: number | undefined): boolean {
     const { replica, self, copies, nearest, batchBytesMax } = this.#parts;
     replica.limitTombstones();
-    const lacking = new Map<NodeId, { readonly owner: Contact; readonly entries: Entry[] }>();
+    const [lacking, untold]: [Parcels, Parcels] = [new Map(), new Map()];
     const foreign: string[] = [];
     let isSettled = true;
     this.unmerged = undefined;
@@ -103,12 +114,13 @@ export class KademliaRebalancer {
       for (const node of nodes) if (!around.some((one) => one.node === node)) nodes.delete(node);
       const receivers = isDroppable ? around : owners;
       const missing = receivers.filter(({ node }) => node !== self && !nodes.has(node));
-      for (const owner of missing) {
-        if (written.has(`${owner.node} ${order}`)) continue;
-        const entries = lacking.get(owner.node) ?? { owner, entries: [] };
-        entries.entries.push(entry);
-        lacking.set(owner.node, entries);
-      }
+      for (const owner of missing) if (!written.has(`${owner.node} ${order}`)) addTo(lacking, owner, entry);
+      // A spare copy must end early, because its node may be down just when the tombstone is dropped.
+      const spares = (
+        entry.deleted && !isDroppable && leftWith === undefined ? near.slice(copies) : []
+      ).filter(({ node }) => node !== self && !known.told?.includes(node));
+      for (const spare of spares) addTo(untold, spare, entry);
+      isSettled &&= spares.length === 0;
       if (missing.some(({ node }) => known.unmerged?.includes(node))) this.unmerged = entry.key;
       if (missing.length > 0)
         isSettled &&=
@@ -119,14 +131,21 @@ export class KademliaRebalancer {
       // A few nodes beyond the owners keep the entry, in case a nearer node leaves.
       else if (owners.length === copies && !near.some(({ node }) => node === self)) foreign.push(entry.key);
       const isSpare = near.length > 2 * copies;
-      known.reach = missing.length > 0 ? undefined : isSpare ? xor(near.at(-1)!.id, id) : 2 ** identifierBits;
+      known.reach =
+        missing.length + spares.length > 0
+          ? undefined
+          : isSpare
+            ? xor(near.at(-1)!.id, id)
+            : 2 ** identifierBits;
     }
     for (const key of foreign) {
       replica.drop(key);
       this.#known.delete(key);
     }
-    for (const { owner, entries } of lacking.values())
-      this.#give(owner, [...batches(entries, batchBytesMax)], new TransferWindow());
+    for (const { to, entries } of lacking.values())
+      this.#give(to, [...batches(entries, batchBytesMax)], new TransferWindow());
+    for (const { to, entries } of untold.values())
+      this.#give(to, [...batches(entries, batchBytesMax)], new TransferWindow(), true);
     return isSettled;
   }
 
@@ -144,26 +163,29 @@ export class KademliaRebalancer {
   }
 
   /** Sends the batches as the replies arrive. After a failure, the rest is left to the next round. */
-  #give(to: Contact, left: Entry[][], window: TransferWindow): void {
-    const { give, now } = this.#parts;
+  #give(to: Contact, left: Entry[][], window: TransferWindow, forSpares?: true): void {
+    const { give, now, copies } = this.#parts;
     while (left.length > 0 && window.hasRoom) {
       const entries = left.pop()!;
       const all = entries.map(({ key }) => [key, this.#known.get(key)] as const);
       const end = window.begin(now());
       this.#underWay++;
       let isUnderWay = true;
-      give(to, entries, (areKept, unmerged = []) => {
+      const done = (areKept: boolean, unmerged: readonly string[] = []): void => {
         this.#parts.replica.unmerged.push(...unmerged);
         for (const [key, known] of areKept ? all : [])
-          if (known && unmerged.includes(key)) known.unmerged = [...new Set(known.unmerged).add(to.node)];
+          if (known && forSpares) known.told = [...(known.told ?? []).slice(-2 * copies), to.node];
+          else if (known && unmerged.includes(key))
+            known.unmerged = [...new Set(known.unmerged).add(to.node)];
           else known?.nodes.add(to.node);
         if (!isUnderWay) return;
         isUnderWay = false;
         this.#underWay--;
         end(now());
         if (!areKept) left.length = 0;
-        this.#give(to, left, window);
-      });
+        this.#give(to, left, window, forSpares);
+      };
+      give(to, entries, done, forSpares);
     }
   }
 
