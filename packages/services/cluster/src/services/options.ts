@@ -16,7 +16,10 @@ interface StateOptions {
 
 /** Divides the store, so that each node holds only a part. These options count only when the store is created or restored. */
 interface ShardOptions {
-  /** The number of shards, up to 64. `COTERIE_SHARDS`. Default: 1, and every node then holds the whole store. */
+  /**
+   * The number of shards, up to 64. With several, a later change in another shard can have a lower revision, so watch from the
+   * revision of a `range`. `COTERIE_SHARDS`. Default: 1, and every node then holds the whole store.
+   */
   readonly shards?: number | undefined;
   /** The number of nodes that hold each shard: 1, 3, 5 or 7. `COTERIE_REPLICAS`. Default: 3. */
   readonly replicas?: number | undefined;

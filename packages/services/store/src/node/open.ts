@@ -35,7 +35,10 @@ export interface StoreOptions extends Partial<Omit<StoreLogOptions, "stateMachin
   readonly voters: readonly NodeId[];
   /** The name of the store on its hosts. Default: `store`. */
   readonly group?: string;
-  /** The number of shards, 1 to 64, each a replicated group. The number can be increased later, but not reduced. Default: 1. */
+  /**
+   * The number of shards, 1 to 64, each a replicated group. The number can be increased later, but not reduced. With several, a
+   * later change in another shard can have a lower revision, so watch from the revision of a `range`. Default: 1.
+   */
   readonly groups?: number;
   /** The number of replicas of each shard. The first shard has a replica on every voter. Default: a replica on every voter. */
   readonly replicas?: number;
