@@ -66,10 +66,13 @@ export class ShardKeeper implements Disposable {
     return this.#placed.places;
   }
 
-  /** The other nodes that vote in a shard, or that are about to. */
+  /** The other nodes of the shards that can commit without this node, now or after a planned move. */
   get otherHolders(): readonly NodeId[] {
-    const holders = new Set([...this.places, ...this.shards.map(({ voters }) => voters)].flat());
-    return [...holders].filter((id) => id !== this.#parts.host.id);
+    const holders = [...this.places, ...this.shards.map(({ voters }) => voters)].flatMap((voters) => {
+      const others = voters.filter((id) => id !== this.#parts.host.id);
+      return 2 * others.length > voters.length ? others : [];
+    });
+    return [...new Set(holders)];
   }
 
   /** Called when the store has opened. */

@@ -143,3 +143,13 @@ for (const leaves of [false, true])
     else await t.throwsAsync(closing, { code: "CLUSTER_BACKUP", message: /shards on b.*leave/ });
     t.is(await site.read(), "last");
   });
+
+test("last upload: close succeeds in a cluster of two with the default replicas", async (t) => {
+  const settings = { store: { shards: 4 }, steadyMs: 0 };
+  const site = await withSlowBucket(settings);
+  await site.start("b", { ...settings, founders: [], seeds: [addressOf("a")] });
+  await site.world.runFor(20_000);
+  await put(site.nodes, "last", "b");
+  await site.nodes.ask("a", (node) => node.close());
+  t.is(await site.read(), "last");
+});
