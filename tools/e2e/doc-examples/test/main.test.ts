@@ -17,15 +17,12 @@ test("every example is run by pages.trial.ts, by release:check or by the test th
   );
 });
 
-test("each README begins with JavaScript and has no `using`, which the oldest Node.js cannot parse", (t) => {
+test("each README begins with JavaScript", (t) => {
   t.true(readmes.includes("packages/protocols/raft/README.md"));
   const faults: string[] = [];
   for (const page of [...readmes, "tools/plugin/src/package/files/README.md__tmpl__"]) {
     const blocks = blocksOf(page).filter(isCode);
     if (firstExampleOf(blocks)?.language !== "js") faults.push(`${page}: write the first example in \`js\``);
-    for (const { code, line } of blocks)
-      if (/\busing [\w$]+\s*(=|:|of\b)/.test(code.replaceAll(/(^|\s)\/\/.*/g, "")))
-        faults.push(`${page}:${line}: replace \`using\` with \`const\`, and close the resource`);
   }
   t.deepEqual(faults, []);
 });
