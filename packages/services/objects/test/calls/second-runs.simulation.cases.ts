@@ -2,7 +2,8 @@
 import { TimeoutError } from "@coterie/host";
 import { apiOf } from "@coterie/store/internal/face";
 import test from "ava";
-import { onObjects } from "../support/store.ts";
+import { createObjects } from "../../src/index.ts";
+import { onObjects, onStore, upTo } from "../support/store.ts";
 
 const stopped = { code: "OBJECTS_OUTCOME_UNKNOWN", message: /new call with a new id/ };
 
@@ -245,6 +246,34 @@ test("second runs: after a lost commit, a method that has undone nothing complet
       t.deepEqual(await scene.cents(), [70, 130]);
     },
   ));
+
+test("second runs: a method completes on a slow store, although an inner call has changed 100 objects", (t) =>
+  onStore("callees", async ({ host, store, replaced, pause }) => {
+    const scene = { frozen: "bob" };
+    const { account } = define(scene);
+    const methods = {
+      payAll: (object) => Promise.all(upTo(100).map((name) => object.get("account", `${name}`).add(1))),
+      run: (object) =>
+        object
+          .get("bank", "b")
+          .payAll()
+          .then(() => object.get("account", "bob").add(1)),
+    };
+    async function* entries(keys) {
+      await pause(250);
+      yield* store.entries(keys);
+    }
+    const objects = await createObjects(host, replaced({ entries }), {
+      account,
+      bank: { initial: {}, methods },
+    });
+    const run = () => objects.call("bank", "a", "run", [], { id: "one" });
+    await t.throwsAsync(run(), { message: "frozen" });
+    scene.frozen = "nobody";
+    t.true(await run());
+    t.is(await objects.get("account", "99").cents(), 101);
+    objects.stop();
+  }));
 
 test("second runs: a call that the method has tried twice takes effect once", (t) =>
   withBank(

@@ -1,10 +1,11 @@
-/// <reference lib="esnext.iterator" />
-
 import type { Request } from "../../core/calls/messages.ts";
 import { calleesMax, RecentIds } from "../../core/calls/recent-ids.ts";
 import { isNamed } from "../../core/error-names.ts";
 import { ObjectKeys } from "../../core/keys.ts";
 import type { Parts } from "../parts.ts";
+
+/** How many callees are read at a time. The object takes no other call until all are read. */
+const readsMax = 16;
 
 /**
  * An inner call that returns its first result does not reach its callees again, although a later call may have undone its effect
@@ -19,21 +20,28 @@ export async function readNextCalls(
   const call = via!.at(-1)!;
   const objects = new Set(own.traceOf(call).callees);
   const next = new Set<string>();
-  // The loop also visits the objects that it adds.
-  for (const object of objects.values().take(calleesMax)) {
-    const slash = object.indexOf("/");
-    const keys = new ObjectKeys(prefix, object.slice(0, slash), object.slice(slash + 1));
-    const ids = new RecentIds(false);
-    try {
-      for await (const { value } of store.entries(keys.entries("r", 1, Number.MAX_SAFE_INTEGER - 1)))
-        ids.readEntry(value);
-    } catch (error) {
-      // A worker's token need not cover the callees of its callees, and its calls must still survive a failover.
-      if (!isNamed(error, "AccessDeniedError")) throw error;
+  for (let read = 0; read < Math.min(objects.size, calleesMax);) {
+    const some = [...objects].slice(read, Math.min(read + readsMax, calleesMax));
+    read += some.length;
+    for (const ids of await Promise.all(some.map((object) => readIds(store, prefix, object)))) {
+      const { firstId, callees } = ids.traceOf(call);
+      for (const key of firstId === undefined ? [] : ids.nextOf(firstId, origin!)) next.add(key);
+      for (const callee of callees) objects.add(callee);
     }
-    const { firstId, callees } = ids.traceOf(call);
-    for (const key of firstId === undefined ? [] : ids.nextOf(firstId, origin!)) next.add(key);
-    for (const callee of callees) objects.add(callee);
   }
   return [...next];
+}
+
+async function readIds(store: Parts["store"], prefix: string, object: string): Promise<RecentIds> {
+  const slash = object.indexOf("/");
+  const keys = new ObjectKeys(prefix, object.slice(0, slash), object.slice(slash + 1));
+  const ids = new RecentIds(false);
+  try {
+    for await (const { value } of store.entries(keys.entries("r", 1, Number.MAX_SAFE_INTEGER - 1)))
+      ids.readEntry(value);
+  } catch (error) {
+    // A worker's token need not cover the callees of its callees, and its calls must still survive a failover.
+    if (!isNamed(error, "AccessDeniedError")) throw error;
+  }
+  return ids;
 }
