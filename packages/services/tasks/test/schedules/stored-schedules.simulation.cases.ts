@@ -3,6 +3,7 @@ import { createTasks } from "../../src/index.ts";
 import { start as startWorld } from "../support/client-world.ts";
 
 const eachSecond = "* * * * * *";
+const yearly = "0 0 1 7 *";
 
 async function start(options) {
   const all = await startWorld(options);
@@ -27,8 +28,18 @@ async function start(options) {
     await ask(at, ({ tasks }) => tasks.close());
     await all.restart(at);
   };
+  const waitForDays = async () => {
+    await exit("n2");
+    world.crash("n2");
+    await world.runFor(5_000);
+    world.pause("n1");
+    await world.runFor(2 * 86_400_000);
+    world.resume("n1");
+    await all.restart("n2");
+    await world.runFor(20_000);
+  };
   const secondsSince = (ms) => Math.floor(world.host("n1").clock.wall() / 1_000) - Math.floor(ms / 1_000);
-  return { ...all, every, firing, stored, exit, secondsSince };
+  return { ...all, every, firing, stored, exit, waitForDays, secondsSince };
 }
 
 /** Resolves in the middle of a second, when no run is on its way. */
@@ -275,23 +286,12 @@ test("each time runs once while an id is added, rolled back, and added again [sl
 
 for (const storesAfterMs of [0, 5_000])
   test(`a rollback after days replaces the schedule with the id, if it is stored after ${storesAfterMs} ms`, async (t) => {
-    const { world, ask, every, exit, restart, stored } = await start({ clients: 1 });
-    const waitForDays = async () => {
-      await exit("n2");
-      world.crash("n2");
-      await world.runFor(5_000);
-      world.pause("n1");
-      await world.runFor(2 * 86_400_000);
-      world.resume("n1");
-      await restart("n2");
-      await world.runFor(20_000);
-    };
-    const yearly = "0 0 1 7 *";
+    const { world, ask, every, exit, waitForDays, stored } = await start({ clients: 1 });
     await every("n2", yearly, "old");
     const [{ id: identity }] = await ask("n1", ({ tasks }) => tasks.storedSchedules());
     await exit("n2");
     await every("n2", yearly, "old", { id: "x" });
-    await every("n2", yearly, "new", { id: "x" });
+    await every("n2", "0 0 2 7 *", "old", { id: "x" });
     await waitForDays();
     // A client's poll can arrive before its change.
     const endPoll = await ask("n1", ({ scheduler }) =>
@@ -308,6 +308,17 @@ for (const storesAfterMs of [0, 5_000])
     await waitForDays();
     t.false(await ask("n2", ({ tasks }) => tasks.removeSchedule("job", identity)), "the link is deleted");
   });
+
+test("days after a schedule has got an id and another input, a new one with the first input leaves it alone", async (t) => {
+  const { every, exit, waitForDays, stored } = await start({ clients: 1 });
+  await every("n2", yearly, "ann");
+  await exit("n2");
+  await every("n2", yearly, "ann", { id: "x" });
+  await every("n2", yearly, "bob", { id: "x" });
+  await waitForDays();
+  await every("n2", yearly, "ann");
+  t.deepEqual(await stored(), ["ann", "bob"]);
+});
 
 test("a running version returns when its successor is disposed of, but not once it is removed", async (t) => {
   const { world, ask, every, stored } = await start();

@@ -1,5 +1,6 @@
 /// <reference lib="esnext.iterator" />
 
+import { isDeepStrictEqual } from "node:util";
 import { asRunningWork, type Deadline } from "@coterie/node-kit";
 import { OptionError } from "@coterie/options";
 import type { Clock } from "@coterie/ports";
@@ -289,7 +290,7 @@ export class StoredSchedules {
     for (const [record, identity] of this.#retired) {
       if (count <= schedulesMax) break;
       const stored = this.all.get(identity);
-      if (stored?.id === record && stored.body.kind === "schedule" && this.#isLink(record)) count--;
+      if (stored?.id === record && stored.body.kind === "schedule" && this.#isLink(stored)) count--;
     }
     return count <= schedulesMax;
   }
@@ -323,10 +324,16 @@ export class StoredSchedules {
     return successor?.body.declaration.needsCode && !this.wasAway(successor, at) ? successor : undefined;
   }
 
-  /** Whether a retired record names a successor that a rollback would have to replace. */
-  #isLink(record: number): boolean {
-    const successor = this.retirementOf({ id: record })?.body.successor;
-    return successor !== undefined && this.current(successor)?.body.declaration.needsCode === true;
+  /**
+   * Whether a retired record names a successor that a rollback would have to replace. Once that successor adds another job, a
+   * schedule that returns without an `id` may as well be its new neighbour.
+   */
+  #isLink(stored: Stored): boolean {
+    const successor = this.retirementOf(stored)?.body.successor;
+    const next = successor === undefined ? undefined : this.current(successor)?.body.declaration;
+    if (!next?.needsCode) return false;
+    const { id, key, input } = stored.body.declaration;
+    return id !== undefined || (key === next.key && isDeepStrictEqual(input, next.input));
   }
 
   /** The sibling after whose last run a new or returning schedule continues. */
@@ -477,8 +484,9 @@ export class StoredSchedules {
     const ids = new Set(this.records.replaced);
     for (const [record, identity] of this.#retired) {
       const { id, readAt, body } = this.retirementOf({ id: record })!;
-      if (this.all.get(identity)?.id !== record) ids.add(id);
-      else if (this.#clock.now() - readAt > (body.process ? returnMs : retiredMs) && !this.#isLink(record))
+      const stored = this.all.get(identity);
+      if (stored?.id !== record) ids.add(id);
+      else if (this.#clock.now() - readAt > (body.process ? returnMs : retiredMs) && !this.#isLink(stored))
         ids.add(record);
       await this.#turns.take();
     }
