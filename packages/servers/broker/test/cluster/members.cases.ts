@@ -114,3 +114,15 @@ test.serial(
     t.deepEqual((brokers.nodes[0] as Server).members, { voters: ["a"], learners: [] });
   },
 );
+
+test.serial(
+  "a removal is refused with its reason if the leader has never heard of a needed node [slow]",
+  async (t) => {
+    await using brokers = await Brokers.start(3);
+    for (const index of [0, 1, 2]) await ready(brokers, index);
+    for (const index of [2, 1, 0]) await brokers.stop(index);
+    for (const index of [0, 1]) await brokers.startAgain(index);
+    for (const index of [0, 1]) await ready(brokers, index);
+    t.regex((await (brokers.nodes[0] as Server).membership!.remove("b", {}))!, /Start them first/);
+  },
+);

@@ -122,7 +122,8 @@ export class Membership implements Disposable {
     const missing = others.filter((other) => this.votes.isVoting(other) === false);
     const refusal = `Without ${id}, no majority of ${others.join(", ")} would be running. Start them first.`;
     if (2 * missing.length >= others.length) return refusal;
-    return changeMembers(this.#member, { type: "remove", node: id }, { signal }).then(
+    // The log waits half of this time for silent voters, so its refusal comes before the caller gives up this attempt.
+    return changeMembers(this.#member, { type: "remove", node: id }, { signal, timeoutMs: applyMs }).then(
       () => null,
       (error) => (error instanceof MembersChangeError && error.detail ? refusal : Promise.reject(error)),
     );
