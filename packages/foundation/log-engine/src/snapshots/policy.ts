@@ -268,6 +268,8 @@ export class SnapshotPolicy {
       const { needed } = durable.snapshots;
       const kept = needed ? Math.max(needed.index, log.reachBack(index, needed.bytesMax)) : trail;
       core.compact(Math.min(trail, kept), durable.snapshots.bytes);
+      // A new leader would keep that entry for a member that has not answered yet.
+      if (Math.min(first, kept) > log.base.index) core.compactFully?.(first);
     }
   }
 

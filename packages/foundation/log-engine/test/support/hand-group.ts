@@ -116,7 +116,7 @@ class Core extends FixedLeaderCore {
   /** Effects that the test adds. */
   extra = [];
   compactFully(index) {
-    this.compact(index);
+    super.compact(index);
   }
   drain() {
     return [...super.drain(), ...this.extra.splice(0)];
