@@ -8,7 +8,14 @@ import type { Claim } from "../pool-observer.ts";
 import { accessOf } from "../statement-access.ts";
 import { resourceOf } from "../waits.ts";
 import type { Ask } from "./finish-prepared.ts";
-import { keepsSnapshot, simpleStatementOf, skipsLocked, type TableKeys } from "./keyed-statements.ts";
+import {
+  keepsSnapshot,
+  mayRepeat,
+  type SimpleStatement,
+  simpleStatementOf,
+  skipsLocked,
+  type TableKeys,
+} from "./keyed-statements.ts";
 import { LocalSettings } from "./local-settings.ts";
 import type { PostgresClient, PostgresResult } from "./postgres-pool.ts";
 import { type Backend, isServerError, type Mark, type Server } from "./server.ts";
@@ -136,8 +143,8 @@ export class Connection {
         return ask(own, given);
       };
       await this.#localSettings.before(askAndRecord, inner, changes);
-      const isKeyed = mayMiss && !access!.readsPlainly && (await this.#isKeyed(text, host, ask));
-      if (mayMiss && !isKeyed) await this.#awaitEarlierCommits(server, host, ask, sets);
+      const keyed = mayMiss && !access!.readsPlainly ? await this.#asKeyed(text, host, ask) : undefined;
+      if (mayMiss && !keyed) await this.#awaitEarlierCommits(server, host, ask, sets);
       const copied = values && [...values];
       const others = statements.filter(({ canRepeat }) => !canRepeat);
       // No query may precede the choice of an isolation level.
@@ -153,19 +160,24 @@ export class Connection {
       const send = (): Promise<PostgresResult> =>
         ask(options === undefined ? text : ({ ...options, text } as unknown as string), copied);
       const result = await send();
-      if (!isKeyed || result.rowCount !== 0 || result.command === "INSERT") return result;
-      // The statement has had no effect, and a prepared transaction may add its row.
+      if (!keyed || !(await mayRepeat(keyed, result, ask))) return result;
+      // A prepared transaction may add the row.
       await this.#awaitEarlierCommits(server, host, ask, false);
       return send();
     });
   }
 
-  /** Whether the statement depends only on the row with one key, and takes no snapshot that later statements would use. */
-  async #isKeyed(text: string, host: ParticipantHost | undefined, ask: Ask): Promise<boolean> {
+  /** Returns the statement if it depends only on the row with one key, and takes no snapshot that later statements would use. */
+  async #asKeyed(
+    text: string,
+    host: ParticipantHost | undefined,
+    ask: Ask,
+  ): Promise<SimpleStatement | undefined> {
     const statement = simpleStatementOf(text);
-    if (statement === undefined || this.#hasOnlyLocked) return false;
-    if (this.#preamble?.some(([earlier]) => keepsSnapshot.test(earlier))) return false;
-    return this.#keys.cover(statement, this.#preamble !== undefined, ask, host?.clock.now() ?? 0);
+    if (statement === undefined || this.#hasOnlyLocked) return undefined;
+    if (this.#preamble?.some(([earlier]) => keepsSnapshot.test(earlier))) return undefined;
+    const isFirst = this.#preamble !== undefined;
+    return (await this.#keys.cover(statement, isFirst, ask, host?.clock.now() ?? 0)) ? statement : undefined;
   }
 
   #refuseIfEnded(): void {

@@ -2,6 +2,7 @@
 import { split, type Token, textOf, tokensOf } from "../sql-tokens.ts";
 import { mayCallUser } from "../statement-access.ts";
 import type { Ask } from "./finish-prepared.ts";
+import type { PostgresResult } from "./postgres-pool.ts";
 
 /** A statement that writes or locks one table, and reads no other. */
 export interface SimpleStatement {
@@ -17,20 +18,32 @@ interface Table {
   readonly isPlain: boolean;
   /** A deletion changes other tables, which may have triggers. */
   readonly cascades: boolean;
-  /** The columns of its unique keys, as JSON. */
-  readonly keys: string;
+  /** A column's default calls a function of the user, which may read other rows. */
+  readonly defaultsRead: boolean;
+  /** The columns of its unique keys. */
+  readonly keys: readonly (readonly string[])[];
   readonly level: string;
 }
 
 // Covers all schemas, because the search path can differ between transactions.
-const tablesQuery = `SELECT DISTINCT current_setting('default_transaction_isolation') AS level,
-  relkind = 'r' AND NOT (relhasrules OR relrowsecurity OR relhassubclass)
-    AND NOT EXISTS (SELECT FROM pg_catalog.pg_trigger WHERE tgrelid = c.oid AND NOT tgisinternal) AS "isPlain",
-  EXISTS (SELECT FROM pg_catalog.pg_constraint WHERE confrelid = c.oid AND confdeltype IN ('c', 'n', 'd')) AS cascades,
-  to_json(ARRAY(SELECT (SELECT json_agg(attname) FROM pg_catalog.pg_attribute WHERE attrelid = c.oid AND attnum = ANY (indkey))
+const named = "FROM pg_catalog.pg_class c WHERE relname = $1 AND relkind IN ('r', 'p', 'v', 'm', 'f')";
+const plain = `relkind = 'r' AND NOT (relhasrules OR relrowsecurity OR relhassubclass)
+  AND NOT EXISTS (SELECT FROM pg_catalog.pg_trigger WHERE tgrelid = c.oid AND NOT tgisinternal)`;
+// Returns text, because a pool can have its own parsers for all other types.
+const tablesQuery = `SELECT DISTINCT json_build_object(
+  'level', current_setting('default_transaction_isolation'),
+  'isPlain', ${plain},
+  'cascades', EXISTS (SELECT FROM pg_catalog.pg_constraint WHERE confrelid = c.oid AND confdeltype IN ('c', 'n', 'd')),
+  'defaultsRead', EXISTS (SELECT FROM pg_catalog.pg_attrdef a
+    JOIN pg_catalog.pg_depend d ON classid = 'pg_catalog.pg_attrdef'::regclass AND objid = a.oid
+    JOIN pg_catalog.pg_proc p ON refclassid = 'pg_catalog.pg_proc'::regclass AND refobjid = p.oid
+    WHERE adrelid = c.oid AND provolatile <> 'i' AND probin IS NULL),
+  'keys', ARRAY(SELECT (SELECT json_agg(attname) FROM pg_catalog.pg_attribute WHERE attrelid = c.oid AND attnum = ANY (indkey))
     FROM pg_catalog.pg_index WHERE indrelid = c.oid AND indisunique AND indimmediate AND indisvalid
-      AND indpred IS NULL AND indexprs IS NULL))::text AS keys
-  FROM pg_catalog.pg_class c WHERE relname = $1 AND relkind IN ('r', 'p', 'v', 'm', 'f')`;
+      AND indpred IS NULL AND indexprs IS NULL))::text AS facts ${named}`;
+/** An old snapshot would hide a new trigger, and a second run would find nothing new in it. */
+const objectionQuery = `SELECT 1 ${named}
+  AND (NOT (${plain}) OR current_setting('transaction_isolation') ~ 'repeatable|serializable') LIMIT 1`;
 
 const [freshMs, namesMax] = [1_000, 4_096];
 
@@ -50,18 +63,33 @@ export class TableKeys {
   ): Promise<boolean> {
     let known = this.#known.get(table);
     if (known === undefined || now >= known.at + freshMs) {
-      known = { at: now, tables: (await ask(tablesQuery, [table])).rows };
+      const { rows } = await ask(tablesQuery, [table]);
+      known = { at: now, tables: rows.map(({ facts }) => JSON.parse(facts)) };
       if (this.#known.size >= namesMax) this.#known.clear();
       this.#known.set(table, known);
     }
-    const isFixed = (key: string[]): boolean => key.every((column) => fixed.includes(column));
-    const isCovered = ({ isPlain, cascades, keys, level }: Table): boolean =>
+    const isFixed = (key: readonly string[]): boolean => key.every((column) => fixed.includes(column));
+    const isCovered = ({ isPlain, cascades, defaultsRead, keys, level }: Table): boolean =>
       isPlain &&
       !(cascades && verb === "delete") &&
       !(isFirst && keepsSnapshot.test(level)) &&
-      (verb === "insert" || JSON.parse(keys).some(isFixed));
+      (verb === "insert" ? !defaultsRead : keys.some(isFixed));
     return known.tables.length > 0 && known.tables.every(isCovered);
   }
+}
+
+/**
+ * Whether a statement has missed its row, and has had no effect. `TableKeys` may not know a new trigger yet, so this asks again.
+ * The statement's lock on its table keeps the answer true.
+ */
+export async function mayRepeat(
+  { verb, table }: SimpleStatement,
+  { rowCount, rows }: PostgresResult,
+  ask: Ask,
+): Promise<boolean> {
+  // With the option `rows` of `pg`, the count covers only the last batch.
+  if (verb === "insert" || rowCount !== 0 || rows.length > 0) return false;
+  return verb === "select" || (await ask(objectionQuery, [table])).rows.length === 0;
 }
 
 const beforeTable: Readonly<Record<string, string>> = {
@@ -70,7 +98,7 @@ const beforeTable: Readonly<Record<string, string>> = {
   delete: "from",
   select: "from",
 };
-const readsMore: readonly Token[] = ["select", "from", "join", "using", "table"];
+const readsMore: readonly Token[] = ["select", "from", "join", "using", "table", "into"];
 const beforeList: readonly Token[] = ["conflict", "set", "returning"];
 const afterWhere: readonly Token[] = ["returning", "for", "order", "limit"];
 
@@ -90,7 +118,7 @@ export function simpleStatementOf(text: string): SimpleStatement | undefined {
   const table = textOf(tokens[name]);
   if (verb === "insert") return { verb, table, fixed: [] };
   const where = tokens.indexOf("where");
-  if (where < 0 || (verb === "select" && tokens.slice(name, where).includes(","))) return undefined;
+  if (where < 0 || tokens.slice(name, where).includes(verb === "select" ? "," : "default")) return undefined;
   const end = tokens.findIndex((token, at) => at > where && afterWhere.includes(token));
   // A parameter's token is `null`. A string and a quoted name have the same token.
   const isValue = (token: Token): boolean =>

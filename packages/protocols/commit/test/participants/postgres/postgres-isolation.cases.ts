@@ -157,11 +157,12 @@ async function withSeats(t) {
   await opened.admin.query(`CREATE TABLE seat (id int PRIMARY KEY, n int); INSERT INTO seat VALUES (1, 0), (2, 0);
     CREATE TABLE booking (seats bigint);
     CREATE FUNCTION seats() RETURNS bigint LANGUAGE sql AS 'SELECT count(*) FROM seat';
+    CREATE TABLE ticket (id int PRIMARY KEY, n int DEFAULT seats()); INSERT INTO ticket VALUES (1);
     CREATE FUNCTION book() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.seats = seats(); RETURN NEW; END';
     CREATE TRIGGER book BEFORE INSERT ON booking FOR EACH ROW EXECUTE FUNCTION book()`);
   t.teardown(async () => {
     for (const serial of [1, 2]) await opened.participant.abort(id(serial));
-    await opened.admin.query("DROP TABLE seat, booking; DROP FUNCTION seats, book");
+    await opened.admin.query("DROP TABLE seat, booking, ticket; DROP FUNCTION seats, book");
   });
   return opened;
 }
@@ -178,6 +179,8 @@ onPostgres("searches, triggers and functions see the row that an earlier transac
     ['SELECT id AS n FROM seat WHERE "id" = "id" ORDER BY id DESC FOR UPDATE'],
     ["INSERT INTO booking VALUES (0) RETURNING seats::int AS n"],
     ["UPDATE seat SET n = seats() WHERE id = 1 RETURNING n"],
+    ["INSERT INTO ticket VALUES (2) RETURNING n"],
+    ["UPDATE ticket SET n = DEFAULT WHERE id = 1 RETURNING n"],
     [
       "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ",
       "UPDATE seat SET n = 1 WHERE id = 1",
@@ -215,6 +218,29 @@ onPostgres("a transaction in doubt delays no statement for another row's key", a
   ])
     t.is((await on(2).query(text, values)).rowCount, 1, text);
   t.is(looks(), 0);
+});
+
+onPostgres("a statement that reports no row does not take effect twice", async (t) => {
+  const { on } = await withSeats(t);
+  const text = "UPDATE seat SET n = n + 1 WHERE id = 1";
+  const count = async () => (await on(1).query("SELECT n FROM seat WHERE id = 1")).rows[0].n;
+  await asPgPool(on(1)).query({ text: `${text} RETURNING n`, rows: 1 });
+  t.is(await count(), 1);
+  await t.notThrowsAsync(on(1).query("SELECT * INTO copy FROM seat WHERE id = 9 FOR UPDATE"));
+  // The participant remembers the table without this trigger.
+  await on(
+    1,
+  ).query(`CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN ${text}; RETURN NULL; END $$;
+    CREATE TRIGGER keep BEFORE DELETE ON seat FOR EACH ROW EXECUTE FUNCTION keep()`);
+  await on(1).query("DELETE FROM seat WHERE id = 2");
+  t.is(await count(), 2);
+});
+
+onPostgres("a pool's own parsers hide no trigger", async (t) => {
+  const { pool, on, looks } = await withSeats(t);
+  pool.on("acquire", (client) => client.setTypeParser(16, String));
+  await on(1).query("INSERT INTO booking VALUES (0)");
+  t.is(looks(), 1);
 });
 
 onPostgres("a local setting of a function or trigger ends with its $transaction", async (t) => {
