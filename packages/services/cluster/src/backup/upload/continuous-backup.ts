@@ -440,7 +440,7 @@ export class ContinuousBackup implements Disposable {
   demandUploaded(holders: readonly NodeId[]): void {
     const { host, settings, tell } = this.#parts;
     if (this.#hasEndedAsOnlyVoter && holders.length > 0) {
-      const text = `${host.id} is the only voter, so the backup at ${settings.bucket.url} lacks what the shards on ${holders.join(", ")} commit after its last upload. Keep all folders, and start ${host.id} again. For a complete backup, let these nodes leave the cluster first.`;
+      const text = `${host.id} is the only voter, so the backup at ${settings.bucket.url} lacks what the shards on ${holders.join(", ")} commit after its last upload. Keep all folders, and start ${host.id} again. To avoid this, run three voters. With store.replicas 1, these nodes can instead leave the cluster first.`;
       tell(text, true);
       throw new ClusterBackupError(text, { cause: this.#error });
     }

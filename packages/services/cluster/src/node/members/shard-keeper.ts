@@ -66,13 +66,14 @@ export class ShardKeeper implements Disposable {
     return this.#placed.places;
   }
 
-  /** The other nodes of the shards that can commit without this node, now or after a planned move. */
+  /** The other nodes that vote in a shard, or that are about to. Even one of two voters can lead it, and commit with this node's help. */
   get otherHolders(): readonly NodeId[] {
-    const holders = [...this.places, ...this.shards.map(({ voters }) => voters)].flatMap((voters) => {
-      const others = voters.filter((id) => id !== this.#parts.host.id);
-      return 2 * others.length > voters.length ? others : [];
-    });
-    return [...new Set(holders)];
+    const { host, record } = this.#parts;
+    // After a recovery, the plan still names the lost nodes.
+    const members = record.inspect().members.all;
+    const planned = this.places.flat().filter((id) => members.includes(id));
+    const holders = new Set([...planned, ...this.shards.flatMap(({ voters }) => voters)]);
+    return [...holders].filter((id) => id !== host.id);
   }
 
   /** Called when the store has opened. */

@@ -1,8 +1,9 @@
 // A lone node closes while its program still writes.
 import test from "ava";
+import { recoverOn } from "../../../src/recovery/recovery.ts";
 import { Site } from "../../support/backup-site.ts";
 import { put } from "../../support/backups.ts";
-import { addressOf, codeOf, sleep } from "../../support/nodes.ts";
+import { addressOf, codeOf, founders, sleep, together } from "../../support/nodes.ts";
 
 async function withSlowBucket(settings = {}) {
   const site = new Site();
@@ -152,4 +153,33 @@ test("last upload: close succeeds in a cluster of two with the default replicas"
   await put(site.nodes, "last", "b");
   await site.nodes.ask("a", (node) => node.close());
   t.is(await site.read(), "last");
+});
+
+test("last upload: a recovered node closes alone, but throws once a second node can lead its shards", async (t) => {
+  const [site, store] = [new Site(), { shards: 4 }];
+  for (const id of founders) await site.launch(id, { ...together, store });
+  await site.nodes.up(...founders);
+  await site.write("a", "first");
+  for (const id of ["b", "c"]) site.world.crash(id);
+  await site.nodes.ask("a", ({ host }) => recoverOn(host.disk, "a", true));
+  // Ids jump only from 2026 on.
+  site.clockErrorMs = 7 * 8_760 * 3_600_000;
+  await site.start("a", { ...together, store });
+  await site.write("a", "second");
+  await put(site.nodes, "last");
+  await site.nodes.ask("a", (node) => node.close());
+  t.is(await site.read(), "last");
+
+  await site.start("a", { ...together, store });
+  site.world.wipe("b");
+  await site.start("b", { store, founders: [], seeds: [addressOf("a")] });
+  t.true(await site.world.until(() => String(site.nodes.votersOf("a", "store")) === "a,b", 90_000));
+  const close = () => site.nodes.ask("a", (node) => node.close());
+  await t.throwsAsync(close, { code: "CLUSTER_BACKUP", message: /shards on b commit.*three voters/ });
+
+  await site.start("a", { ...together, store });
+  site.world.wipe("c");
+  await site.start("c", { store, founders: [], seeds: [addressOf("a")] });
+  t.true(await site.world.until(() => site.nodes.votersOf("a").length === 3, 90_000));
+  await t.notThrowsAsync(close);
 });
