@@ -92,3 +92,47 @@ test("kademlia: a spare copy does not return if its node restarts while the tomb
   table.run(15_000);
   t.is(table.get("n6", "k"), undefined);
 });
+
+const keys = Array.from({ length: 20 }, (_, i) => `k${i}`);
+const lostIn = (table) => keys.filter((key) => table.holders(key).length === 0);
+
+test("kademlia: a table that stops right after many deletions starts again with all values", (t) => {
+  for (const count of [3, 7]) {
+    const options = { kind: "kademlia", keepDeletedMs: 60_000, bytesMax: 100_000, whenAwayTooLong: "auto" };
+    const table = new Table(count, options);
+    for (const key of keys) table.put("n1", key, "kept");
+    table.run(11_200);
+    for (let i = 0; i < 200; i++) table.delete("n1", `d${i}`);
+    for (const id of table.members) table.stop(id);
+    table.run(120_000);
+    for (const id of table.members) {
+      table.options.isFirst = id === "n1";
+      table.start(id);
+      table.run(2_000);
+    }
+    table.run(70_000);
+    t.deepEqual([table.stopped, lostIn(table)], [[], []]);
+    const { store } = table.core("n1").replica;
+    const before = store.tombstones;
+    for (const key of keys) table.put("n1", key, "again");
+    table.run(10_000);
+    t.true(store.tombstones < before, "the tombstones still end");
+  }
+});
+
+test("kademlia: a node is not away between two rounds, however short keepDeletedMs is", (t) => {
+  const options = { kind: "kademlia", keepDeletedMs: 1_000, bytesMax: 20_000, whenAwayTooLong: "auto" };
+  const table = new Table(1, options);
+  for (const id of ["n2", "n3", "n4", "n5"]) {
+    table.run(800);
+    table.join(id);
+  }
+  table.run(10_000);
+  for (const key of keys) table.put("n1", key, "kept");
+  for (let i = 0; i < 600; i++) {
+    table.delete("n1", `d${i}`);
+    table.run(50);
+  }
+  t.deepEqual([table.stopped, lostIn(table)], [[], []]);
+  t.is(table.core("n1").replica.store.get("d0"), undefined);
+});

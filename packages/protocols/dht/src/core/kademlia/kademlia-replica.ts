@@ -2,6 +2,9 @@ import type { DhtRecord, Entry, ReplicaState, Stamp } from "../../gen/dht.ts";
 import { combine, compareStamps, stampOf } from "../storage/entry.ts";
 import { Replica, type ReplicaOptions } from "../storage/replica.ts";
 
+/** After all nodes have stopped for long, they have at most this much time to return before more tombstones are dropped. */
+const heldMsMax = 3_600_000;
+
 /**
  * The replica of a Kademlia node. It cannot know whether it has all values of a range, so it has no horizons. Instead, it notes
  * when it was last in contact with others, and `DeletionCheck` verifies its values after a long absence.
@@ -11,6 +14,9 @@ export class KademliaReplica extends Replica {
   #wallMs: number;
   /** The date of the last contact before the clock was set back. */
   #formerSeenMs = 0;
+  /** The monotonic time at which this node was last stale. */
+  #staleAt = Number.NEGATIVE_INFINITY;
+  #holdsTombstones = false;
   /** The two parts of each entry that this node has merged while it is stale. Its own part may have been deleted. */
   readonly #unverified: Map<string, { readonly own: Entry; readonly received: Entry }> = new Map();
 
@@ -19,6 +25,11 @@ export class KademliaReplica extends Replica {
     // If the last contact is dated far in the future, this node cannot tell how long it was away.
     if (this.state.seenWallMs - options.wall() > this.keptMs) this.#lowerContact(1);
     this.#wallMs = Math.max(this.state.seenWallMs, options.wall());
+  }
+
+  /** At least two rounds, because a node notes its contact only once in each, and would be stale in between. */
+  override get keptMs(): number {
+    return Math.max(super.keptMs, 2 * this.options.repairIntervalMs);
   }
 
   /** Whether this node was away so long that it may have missed deletions whose tombstones were dropped. */
@@ -45,6 +56,8 @@ export class KademliaReplica extends Replica {
     else if (wallMs - this.#wallMs > this.keptMs && isReached(this.#formerSeenMs))
       this.updateState({ seenWallMs: Math.max(seenWallMs, this.#formerSeenMs) });
     this.#wallMs = wallMs;
+    if (this.isStale) this.#staleAt = now;
+    this.#holdsTombstones = now - this.#staleAt < Math.min(this.keptMs, heldMsMax);
   }
 
   #lowerContact(seenWallMs: number): void {
@@ -65,6 +78,8 @@ export class KademliaReplica extends Replica {
 
   /** If the old tombstones lack room, the older half may be dropped. Returns whether more may be dropped than before. */
   limitTombstones(): boolean {
+    // The others may have been away too. A drop would put all their values in doubt.
+    if (this.#holdsTombstones) return false;
     const forgottenMs = this.excessUntilMs() ?? 0;
     const rises = forgottenMs > (this.state.forgottenMs ?? 0);
     if (rises) this.updateState({ forgottenMs });
