@@ -136,3 +136,29 @@ test("kademlia: a node is not away between two rounds, however short keepDeleted
   t.deepEqual([table.stopped, lostIn(table)], [[], []]);
   t.is(table.core("n1").replica.store.get("d0"), undefined);
 });
+
+function stopForLong(table) {
+  for (const id of table.members) table.stop(id);
+  table.run(120_000);
+  for (const id of table.members) table.start(id);
+  table.run(10_000);
+}
+
+test("kademlia: a table that only runs for a short time between long stops drops its tombstones", (t) => {
+  const table = new Table(3, { kind: "kademlia", keepDeletedMs: 60_000, bytesMax: 10_000 });
+  for (const key of keys.slice(0, 8)) {
+    for (let i = 0; i < 30; i++) table.delete("n1", `${key}-${i}`);
+    t.is(table.put("n1", key, "kept"), "done");
+    stopForLong(table);
+  }
+  t.deepEqual(lostIn(table), keys.slice(8));
+});
+
+test("kademlia: a table that tombstones have filled gets room after a long stop", (t) => {
+  const table = new Table(3, { kind: "kademlia", keepDeletedMs: 60_000, bytesMax: 10_000 });
+  for (let i = 0; i < 160; i++) table.delete("n1", `d${i}`);
+  t.is(table.put("n1", "k", "new"), "full");
+  stopForLong(table);
+  table.run(70_000);
+  t.is(table.put("n1", "k", "new"), "done");
+});

@@ -217,8 +217,8 @@ export class KademliaCore implements TableCore<KademliaMessage> {
     // After many deletions, the tombstones must shrink to their limit without a further write.
     if (replica.keepsForRoom && replica.limitTombstones())
       this.#effects.push({ type: "warning", kind: "dropsTombstones" });
-    const forgottenMs = replica.keepsForRoom ? replica.state.forgottenMs : 0;
-    const state = `${replica.store.order} ${this.#router.table.changes} ${this.isLeaving} ${forgottenMs}`;
+    const limitMs = replica.keepsForRoom ? replica.state.forgottenMs : replica.heldAfterMs;
+    const state = `${replica.store.order} ${this.#router.table.changes} ${this.isLeaving} ${limitMs}`;
     const isSettled =
       this.#settledAt === state || (!this.#rebalancer.isBusy && this.#rebalancer.round(this.#leftWith));
     if (isSettled) {

@@ -16,7 +16,8 @@ export class KademliaReplica extends Replica {
   #formerSeenMs = 0;
   /** The monotonic time at which this node was last stale. */
   #staleAt = Number.NEGATIVE_INFINITY;
-  #holdsTombstones = false;
+  /** During and shortly after a long absence, tombstones stay unless they were already old when it began. */
+  heldAfterMs: number = Number.POSITIVE_INFINITY;
   /** The two parts of each entry that this node has merged while it is stale. Its own part may have been deleted. */
   readonly #unverified: Map<string, { readonly own: Entry; readonly received: Entry }> = new Map();
 
@@ -56,8 +57,11 @@ export class KademliaReplica extends Replica {
     else if (wallMs - this.#wallMs > this.keptMs && isReached(this.#formerSeenMs))
       this.updateState({ seenWallMs: Math.max(seenWallMs, this.#formerSeenMs) });
     this.#wallMs = wallMs;
-    if (this.isStale) this.#staleAt = now;
-    this.#holdsTombstones = now - this.#staleAt < Math.min(this.keptMs, heldMsMax);
+    if (this.isStale) {
+      this.#staleAt = now;
+      this.heldAfterMs = Math.floor(this.state.seenWallMs - this.keptMs);
+    } else if (now - this.#staleAt >= Math.min(this.keptMs, heldMsMax))
+      this.heldAfterMs = Number.POSITIVE_INFINITY;
   }
 
   #lowerContact(seenWallMs: number): void {
@@ -78,9 +82,8 @@ export class KademliaReplica extends Replica {
 
   /** If the old tombstones lack room, the older half may be dropped. Returns whether more may be dropped than before. */
   limitTombstones(): boolean {
-    // The others may have been away too. A drop would put all their values in doubt.
-    if (this.#holdsTombstones) return false;
-    const forgottenMs = this.excessUntilMs() ?? 0;
+    // The others may have been away too. To drop a later one would put all their values in doubt.
+    const forgottenMs = Math.min(this.excessUntilMs() ?? 0, this.heldAfterMs);
     const rises = forgottenMs > (this.state.forgottenMs ?? 0);
     if (rises) this.updateState({ forgottenMs });
     return rises;
