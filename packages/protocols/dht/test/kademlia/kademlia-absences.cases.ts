@@ -162,3 +162,12 @@ test("kademlia: a table that tombstones have filled gets room after a long stop"
   table.run(70_000);
   t.is(table.put("n1", "k", "new"), "done");
 });
+
+test("kademlia: a refused write frees the room of tombstones that have grown old", (t) => {
+  const table = new Table(3, { kind: "kademlia", keepDeletedMs: 60_000, bytesMax: 10_000 });
+  for (let i = 0; i < 160; i++) table.delete("n1", `d${i}`);
+  table.run(300_000);
+  table.put("n1", "k", "new");
+  table.run(30_000);
+  t.is(table.put("n1", "k", "new"), "done");
+});

@@ -446,7 +446,9 @@ export class KademliaCore implements TableCore<KademliaMessage> {
     const { copiedFrom, forSpares } = question.value;
     const entries = question.value.entries.filter(({ key }) => !forSpares || this.replica.store.get(key));
     const written = copiedFrom === undefined ? this.replica.accept(entries) : this.replica.copy(entries);
-    if (!written.full) for (const { key } of entries) this.#deletionCheck.verified(key);
+    // Tombstones may have grown old since the last round, and only a round frees their room.
+    if (written.full) this.#settledAt = "";
+    else for (const { key } of entries) this.#deletionCheck.verified(key);
     const value = { ...written, status };
     // A write is acknowledged once it is on disk.
     const reply = this.#message(to, number, { $case: "stored", value });
