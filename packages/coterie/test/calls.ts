@@ -49,6 +49,8 @@ const member: Use = {
 const table = methods({ put: ["key", 1], get: ["key"], delete: ["key"], lookup: ["key"], leave: [] });
 
 export const uses: Readonly<Record<string, Use>> = {
+  connectGroup: { calls: methods({ propose: [1], read: [1] }) },
+  serveGroup: { calls: methods({ propose: [1], read: [1] }), cutOff },
   createBalancer: {
     calls: methods({ run: [() => {}] }),
     handler(balancer, act) {

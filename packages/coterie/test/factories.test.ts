@@ -1,4 +1,5 @@
 // All factories that take a host close alike, and name the same first mistakes.
+import { randomBytes } from "node:crypto";
 import { getEventListeners, once } from "node:events";
 import { readdirSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
@@ -52,6 +53,7 @@ const voters = ["a"];
 const codec = jsonCodec();
 const asyncList = async (): Promise<string[]> => voters;
 const asyncCodec = { "codec.encode": { codec: { ...codec, encode: async (value) => codec.encode(value) } } };
+const anything = { "~standard": { version: 1, vendor: "test", validate: (value) => ({ value }) } };
 const channel = { send: () => true, receive() {} };
 const { publicKey, privateKey } = createKeys();
 const source = sequenceSource(createText({ replica: "a" }));
@@ -79,6 +81,11 @@ const withQueues = async (host: Host, opened: AsyncDisposableStack): Promise<unk
 ];
 
 const rows: Record<keyof typeof factories, Row> = {
+  connectGroup: {
+    get options() {
+      return { group: "log", members: ["b"], stateMachine: member.options.stateMachine };
+    },
+  },
   createAntiEntropy: {
     options: { channel, source, peers: [] },
     callbacks: { "source.take": { source: { ...source, take: async () => undefined } } },
@@ -165,6 +172,13 @@ const rows: Record<keyof typeof factories, Row> = {
   openKeyValues: { options: { name: "accounts" } },
   openReplicatedKeyValues: { options: { ...service, name: "accounts" } },
   relay: { parts: async (host, opened) => [{ queues: (await withQueues(host, opened))[0] }] },
+  serveClients: {
+    options: {
+      listen: 0,
+      tokens: [{ name: "web", secret: randomBytes(32).toString("hex"), scopes: ["greet"] }],
+      methods: { greet: { input: anything, run: () => "Hello" } },
+    },
+  },
   serveDocuments: {
     callbacks: {
       content: { content: async () => "text" },
@@ -174,6 +188,11 @@ const rows: Record<keyof typeof factories, Row> = {
     use: (documents) => documents.attachments.put("notes", Uint8Array.of(1)),
   },
   serveEtcd: { parts: withStore, options: { voters, port: 0 } },
+  serveGroup: {
+    get options() {
+      return { ...service, group: "log", stateMachine: member.options.stateMachine };
+    },
+  },
 };
 
 /** Public functions and classes that take a host, but have no row. */
@@ -192,6 +211,8 @@ const others: readonly string[] = [
   // These are parts for the authors of protocols and services, whose own factories check the host.
   ...["drive", "openFollowChannels", "openLog"],
   ...["HoldingChannel", "LogClient"],
+  // This one needs a simulated world.
+  "connectSimulated",
 ];
 
 /** The outbox's factory is a method. */
