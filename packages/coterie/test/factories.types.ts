@@ -22,7 +22,13 @@ type CannotClose = { [Of in Name]: CanClose<Handle<Of>> extends true ? never : O
 type RequiresClose = { [Of in Name]: Handle<Of> extends { close: unknown } ? Of : never }[Name];
 
 /** These handles have a `close` of their own. */
-type OwnClose = "createQueues" | "createTasks" | `create${"Paxos" | "Raft" | "Zab"}${"" | "Groups"}`;
+type OwnClose =
+  | "connectGroup"
+  | "serveClients"
+  | "serveGroup"
+  | "createQueues"
+  | "createTasks"
+  | `create${"Paxos" | "Raft" | "Zab"}${"" | "Groups"}`;
 
 /** The compiler's error shows the names that remain. */
 type None<Names extends never> = Names;
