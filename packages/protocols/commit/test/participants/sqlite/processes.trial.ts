@@ -32,7 +32,9 @@ function openBank(t: ExecutionContext, journal: string, schema = "") {
 
   function start(id: string, settings = {}) {
     const argument = JSON.stringify({ id, folder, checkout: root, ...settings });
-    const child = spawn(process.execPath, [...process.execArgv, program, argument]);
+    // The speed of this machine's disk is not under test.
+    const flags = [...process.execArgv, "--disable-warning=CoterieSlowDiskWarning"];
+    const child = spawn(process.execPath, [...flags, program, argument]);
     const closed = once(child, "close");
     const kill = () => (child.kill("SIGKILL") ? closed : undefined);
     t.teardown(kill);
