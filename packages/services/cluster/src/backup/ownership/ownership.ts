@@ -160,7 +160,8 @@ export class Ownership {
     );
     if (kin && record.backup?.url === this.#root.url) {
       const { idsFrom = 0, time } = kin.head!.header;
-      if ((record.jump?.to ?? 0) > idsFrom) return this.#forkAtEnd("recovered", kin);
+      const { to = 0, history } = record.jump ?? {};
+      if (to > idsFrom && history === undefined) return this.#forkAtEnd("recovered", kin);
       throw this.behind(time);
     }
     if (branches.length === 0) return { isCovered: false };

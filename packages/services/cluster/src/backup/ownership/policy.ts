@@ -39,15 +39,20 @@ export function isOwn(author: Author, rights: BackupRights | undefined, marks: r
  */
 export function roleIn(
   author: Author & { readonly time?: number },
-  { backup, jump }: { readonly backup?: BackupRights; readonly jump?: { readonly to: number } },
+  {
+    backup,
+    jump,
+  }: { readonly backup?: BackupRights; readonly jump?: { readonly to: number; readonly history?: string } },
   marks: readonly string[],
 ): "owner" | "moved" | "recovered" | "stranger" {
   if (!backup?.writers?.includes(author.writer)) return "stranger";
   const idsFrom = jump?.to ?? 0;
-  if ((author.idsFrom ?? idsFrom) !== idsFrom) return "recovered";
+  const moved = backup.behind === author.writer ? "stranger" : "moved";
+  // Copied folders make the ids jump too. But only a recovery gives up the writes that the backup has.
+  const jumped = jump?.history === undefined ? "recovered" : moved;
+  if ((author.idsFrom ?? idsFrom) !== idsFrom) return jumped;
   if (isOwn(author, backup, marks)) return "owner";
-  if (author.idsFrom === undefined && idsFrom > firstRevisionAt(author.time ?? 0)) return "recovered";
-  return backup.behind === author.writer ? "stranger" : "moved";
+  return author.idsFrom === undefined && idsFrom > firstRevisionAt(author.time ?? 0) ? jumped : moved;
 }
 
 interface BranchEnd {
