@@ -42,6 +42,7 @@ async function noteRestore({ host, origin, counts, signal }: RecordParts, record
   if (origin.restored || origin.afterReplay || (await recovered.isSet(host.disk))) {
     const to = firstRevisionAt(Math.max(host.clock.wall(), origin.restoredTime ?? 0));
     await record.propose({ type: "jump", to }, { signal, timeoutMs: 2 ** 30 });
+    origin.hasJumped = true;
     await recovered.clear(host.disk);
   }
   // Before other nodes are added, because this node must be the only first voter of the restored groups.

@@ -79,7 +79,8 @@ export class UsedServices {
         if (tries % 6 === 0) warnOfNoLeader(host, membership, record);
       }
     }
-    await noteAdoption(host, record, signal);
+    // A second jump would turn a recovery into a move, which may not lack the backup's writes.
+    if (!origin.hasJumped) await noteAdoption(host, record, signal);
     await this.update();
     demandKnownServices(this.record, this.#parts.serviceList);
     if (!this.hasJoined) await origin.join(this.#mark, this.names);

@@ -53,7 +53,7 @@ test.serial(
   },
 );
 
-test.serial("a recovery says whether the backup is ahead of the survivor [slow]", async (t) => {
+test.serial("a recovery says whether the backup is ahead, and also works on a copy [slow]", async (t) => {
   const { path, open } = await place(t);
   const founders = ["a", "b", "c"];
   const seeds = await Promise.all(founders.map(async () => `tcp://127.0.0.1:${await freePort()}`));
@@ -74,6 +74,11 @@ test.serial("a recovery says whether the backup is ahead of the survivor [slow]"
       id === "a",
     );
   }
+  await cp(path("a"), path("copy"), { recursive: true });
+  await recoverCluster({ directory: path("copy"), acceptLoss: true });
+  await using survivor = await open("copy", { founders, seeds, listen: seeds[0] });
+  t.is((await (await survivor.store()).get("greeting")).value, "first");
+  t.is(survivor.status().backup.problem, undefined);
 });
 
 test("a shared node with a backup never runs in a process that lacks the option [slow]", async (t) => {

@@ -52,6 +52,8 @@ type Changed = { readonly [Key in keyof Stored]: Stored[Key] | undefined };
  * Otherwise, two former voters with empty disks could elect a leader for an empty copy of the group.
  */
 export class Origin {
+  /** Whether this start has made the ids jump, after a restore or a recovery. Not stored. */
+  hasJumped = false;
   readonly #host: Host;
   readonly #file: MirroredFile<Stored>;
   #stored: Stored;
