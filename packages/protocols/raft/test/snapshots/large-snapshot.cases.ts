@@ -71,8 +71,9 @@ test("a follower that was down receives a snapshot of 4 MiB and restarts from it
       stateMachine: new Blocks(),
       snapshotEntries: 20,
       trailingEntries: 5,
-      // With these entries, the follower would not need the snapshot.
+      // The follower would not need the snapshot if the leader's log or its outbox kept all entries for it.
       catchUpBytesMax: 1,
+      inFlightMessagesMax: 8,
       timeoutMs: 60_000,
     });
     members.set(id, member);
