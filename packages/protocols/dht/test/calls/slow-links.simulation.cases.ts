@@ -51,7 +51,7 @@ for (const [name, start] of Object.entries(tables))
     }
     await world.runFor(3_000);
     const late = outcomes.slice(60);
-    t.true(late.filter((outcome) => outcome === "stored").length >= 8);
+    t.true(late.filter((outcome) => outcome === "stored").length >= (name === "Kademlia" ? 8 : 12));
     const refused = outcomes.lastIndexOf("DHT_TOO_FEW_HOLDERS false");
     t.true(refused >= 60);
     t.is((await world.call("n2", (table) => table.get(`k${refused}`))).value, undefined);
