@@ -23,7 +23,7 @@ function defaultOutcomeOf({ source }: Sender): Outcome {
 /**
  * A link on which a client consumes messages. The link's prefetch count is the number of unacknowledged messages plus the
  * client's remaining credit. While the prefetch count is 0, the link has no consumer, so that other clients get the messages.
- * A consumer stays if its end would have other effects. It gets one message ahead, which waits here for credit.
+ * A consumer stays if its end would have other effects, and gets nothing meanwhile. Only a stream's consumer reads one ahead.
  */
 export class ConsumerLink implements Link {
   readonly link: Sender;
@@ -41,6 +41,7 @@ export class ConsumerLink implements Link {
   readonly #ahead: (readonly [tag: number, message: Buffer])[] = [];
   #credit = 0;
   #limit = 0;
+  #isConsuming = false;
   /** While draining: how many `basic.qos-ok` are still expected. The last one arrives after all available messages. */
   #draining = 0;
 
@@ -122,14 +123,14 @@ export class ConsumerLink implements Link {
     this.#draining = 2;
     if (this.#needsStream !== undefined && !this.#isStream) return;
     // The first request lets the broker deliver more messages. They arrive before the response to the second request.
-    const prefetch = { size: 0, count: Math.max(1, this.#limit), global: true };
+    const prefetch = { size: 0, count: this.#limit, global: true };
     for (let i = 0; i < this.#draining; i++) this.#connection.call(this.#channel, "basic.qos", prefetch);
   }
 
   /** Whether the end of the consumer would lose its offset or its turn, or delete its queue. */
   get #stays(): boolean {
     if (this.#isStream) return true;
-    const queue = this.#limit > 0 ? this.#connection.topology.vhost?.queues.get(this.#queue) : undefined;
+    const queue = this.#isConsuming ? this.#connection.topology.vhost?.queues.get(this.#queue) : undefined;
     if (queue === undefined) return false;
     const { singleActive, expiresMs } = queue.settings;
     return queue.flags.autoDelete || singleActive || Number.isFinite(expiresMs);
@@ -139,14 +140,16 @@ export class ConsumerLink implements Link {
   #updatePrefetch(...ends: readonly Call[]): void {
     if (this.#queue === "" || this.#queue === replyTo) return;
     if (this.#needsStream !== undefined && !this.#isStream) return;
-    const limit = Math.min(heldMax, Math.max(this.#credit + this.#unsettled.size, this.#stays ? 1 : 0));
+    const limit = Math.min(heldMax, Math.max(this.#credit + this.#unsettled.size, this.#isStream ? 1 : 0));
+    const isConsuming = limit > 0 || this.#stays;
     const calls: Call[] = [];
-    if (limit > 0 && limit !== this.#limit)
+    if (isConsuming && limit !== this.#limit)
       calls.push(["basic.qos", { size: 0, count: limit, global: true }]);
-    if (limit > 0 && this.#limit === 0)
+    if (isConsuming && !this.#isConsuming)
       calls.push(["basic.consume", { ...consume, queue: this.#queue, arguments: this.#filters.arguments }]);
-    if (limit === 0 && this.#limit > 0) calls.push(["basic.cancel", { tag: consume.tag, nowait: true }]);
+    if (!isConsuming && this.#isConsuming) calls.push(["basic.cancel", { tag: consume.tag, nowait: true }]);
     this.#limit = limit;
+    this.#isConsuming = isConsuming;
     this.#connection.callAll(this.#channel, [...calls, ...ends]);
   }
 

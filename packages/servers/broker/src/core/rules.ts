@@ -12,7 +12,8 @@ import type { Value } from "../amqp/table.ts";
  * several nodes ends. Version 5 checks each message's expiry before its delivery, validates a transaction as a whole, shares a
  * channel's prefetch count among its queues, and looks for a cycle only among the deaths since a message was published.
  * Version 6 counts downtime towards a message's TTL, tells dots from slashes in MQTT topics, keeps a transaction's
- * acknowledgements through `basic.recover`, and refuses a stream's consumer arguments on other queues.
+ * acknowledgements through `basic.recover`, refuses a stream's consumer arguments on other queues, and pauses an AMQP 1.0
+ * consumer whose prefetch count is 0.
  */
 export const latestRules = 6;
 

@@ -338,3 +338,19 @@ for (const [what, source, own] of [
         own ? ["q"] : [],
       );
   });
+
+test("a link that stays without credit leaves all messages to other receivers, also after a drain", async (t) => {
+  const { node, client } = await connect();
+  const own = { ...declare, queue: "own", arguments: table({ "x-expires": 60_000 }) };
+  await (await node.amqp()).ask([1, "queue.declare", own]);
+  const bodies = [[], []];
+  const listen = (receiver, i) => receiver.on("message", ({ message }) => bodies[i].push(message.body));
+  const busy = listen(client.open_receiver({ source: "own", credit_window: 0 }), 0);
+  const sender = client.open_sender("own");
+  await node.run(busy.add_credit(1));
+  for (const body of ["a", "b"]) await node.run(sender.send({ body }));
+  await node.run(busy.drain_credit());
+  await node.run(listen(client.open_receiver("own"), 1));
+  for (const body of ["c", "d"]) await node.run(sender.send({ body }));
+  t.deepEqual(bodies, [["a"], ["b", "c", "d"]]);
+});

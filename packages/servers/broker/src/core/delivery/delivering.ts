@@ -9,17 +9,21 @@ import { maintainStream, readNext } from "../streams/streams.ts";
 /** Deliveries to a connection pause while at least this many bytes are unsent. */
 const unsentMax = 8_388_608;
 
-function canReceive({ channel, noAck, prefetch, delivered }: Consumer): boolean {
+function canReceive(state: State, { channel, noAck, prefetch, delivered }: Consumer): boolean {
   if (channel.connection.unsent >= unsentMax) return false;
   if (noAck) return true;
   const { prefetchOfAll, delivered: all } = channel;
-  return (prefetch === 0 || delivered < prefetch) && (prefetchOfAll === 0 || all < prefetchOfAll);
+  if (prefetch > 0 && delivered >= prefetch) return false;
+  if (prefetchOfAll > 0) return all < prefetchOfAll;
+  // The credit of an AMQP 1.0 link is the prefetch count of its channel, so 0 means none there.
+  return state.rules < 6 || channel.connection.about?.protocol !== "AMQP 1.0";
 }
 
 /** Appends a consumer to its queue's list of ready consumers, if it can receive a message. */
 export function markReady(state: State, consumer: Consumer): void {
   const { queue, isReady } = consumer;
-  if (isReady || queue === undefined || !queue.consumers.has(consumer) || !canReceive(consumer)) return;
+  if (isReady || queue === undefined || !queue.consumers.has(consumer) || !canReceive(state, consumer))
+    return;
   if (queue.settings.singleActive && queue.active !== consumer) return;
   consumer.isReady = true;
   queue.readyConsumers.insert(consumer, (other, { priority }) => other.priority < priority);
@@ -62,7 +66,7 @@ function deliverAll(state: State, queue: Queue): void {
     const consumer = queue.readyConsumers.shift();
     if (consumer === undefined) return;
     consumer.isReady = false;
-    if (!canReceive(consumer)) continue;
+    if (!canReceive(state, consumer)) continue;
     deliver(state, queue, consumer, queue.shift());
     markReady(state, consumer);
     if (state.rules >= 5) expire(state, queue, state.expiryTime - 1);
@@ -73,7 +77,7 @@ function deliverAll(state: State, queue: Queue): void {
 function deliverStream(state: State, queue: Queue): void {
   for (let left = queue.readyConsumers.size; left > 0; left--) {
     const consumer = queue.readyConsumers.shift()!;
-    while (canReceive(consumer)) {
+    while (canReceive(state, consumer)) {
       const message = readNext(state, queue, consumer);
       if (message === undefined) break;
       deliver(state, queue, consumer, message);
