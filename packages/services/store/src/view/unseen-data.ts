@@ -1,6 +1,7 @@
 // A schema may hide stored data from an update: it strips the fields that it does not know, or replaces a value with a fallback.
 // Another release of the program may still need that data.
 import { isDeepStrictEqual } from "node:util";
+import { InvalidInputError } from "@coterie/service-kit/internal";
 
 type Fields = Record<string, unknown>;
 
@@ -103,6 +104,27 @@ async function alikeTo(value: unknown, read: Read): Promise<(parts: readonly Uns
 /** A transform may rename or hide a field that the schema knows. The schema then notices a senseless value in that field. */
 const probeAt = (path: Path): Unseen => ({ path, stored: senseless });
 
+const probesOf = (parts: readonly Unseen[]): Unseen[] =>
+  parts.map(({ path, probe }) => ({ path, stored: probe }));
+
+/** Leaves out the parts whose probes the schema refuses by their paths. A search would read the whole value for each of them. */
+async function withoutRefused(
+  value: unknown,
+  parts: readonly Unseen[],
+  read: Read,
+): Promise<readonly Unseen[]> {
+  try {
+    await read(withParts(value, probesOf(parts)));
+    return parts;
+  } catch (error) {
+    const refused = new Set<string>();
+    for (const { path } of error instanceof InvalidInputError ? error.issues : [])
+      for (let end = 1; end <= path.length; end++)
+        refused.add(JSON.stringify(path.slice(0, end).map(String)));
+    return parts.filter(({ path }) => !refused.has(JSON.stringify(path)));
+  }
+}
+
 /**
  * Puts the unseen data back into a changed value. Leaves out each part that the schema knows, such as the former name of a field.
  * Calls `refuse` with the path of an unknown field in a changed array.
@@ -123,14 +145,13 @@ export async function withUnseen(
   const ignores = await alikeTo(changed, read);
   const kept: Unseen[] = [];
   const keep = async (parts: readonly Unseen[]): Promise<void> => {
-    const probes = parts.map(({ path, probe }) => ({ path, stored: probe }));
-    if ((await ignores(probes)) && (await ignores([...kept, ...parts]))) {
+    if ((await ignores(probesOf(parts))) && (await ignores([...kept, ...parts]))) {
       for (const part of parts) kept.push(part);
     } else if (parts.length > 1) {
       await keep(parts.slice(0, parts.length >> 1));
       await keep(parts.slice(parts.length >> 1));
     }
   };
-  await keep(unseen);
+  await keep(await withoutRefused(changed, unseen, read));
   return withParts(changed, kept);
 }

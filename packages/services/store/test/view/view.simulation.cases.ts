@@ -296,3 +296,22 @@ test("an update keeps unknown fields while a default follows the time", async (t
     }
   });
 });
+
+test("an update does not check the whole value again for each entry with a renamed field", async (t) => {
+  let checks = 0;
+  const user = z.object({ key: z.string().optional(), id: z.string().optional() });
+  const schema = z
+    .record(
+      z.string(),
+      user.transform(({ key, id }) => ({ id: id ?? key })),
+    )
+    .refine(() => ++checks);
+  const users = (name) =>
+    Object.fromEntries(Array.from({ length: 200 }, (_, i) => [i, { [name]: "a", by: "x" }]));
+  await run(await members(4), async (store) => {
+    await store.put("a", JSON.stringify(users("key")));
+    await storeView(store, "", { schema }).update("a", (all) => all);
+    t.deepEqual(JSON.parse((await store.get("a")).value), users("id"));
+  });
+  t.true(checks < 10, `${checks}`);
+});
