@@ -2,6 +2,7 @@
 import nodeCluster from "node:cluster";
 import { once } from "node:events";
 import { createServer } from "node:http";
+import { Server } from "node:net";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { openCluster } from "../../src/index.ts";
@@ -65,7 +66,10 @@ async function serve() {
       (error) => response.writeHead(500).end(String(error)),
     );
   }).listen(0, "127.0.0.1");
-  process.once("SIGINT", () => server.close(() => cluster.close().then(() => process.exit())));
+  // server.close() would cut connections whose request is on its way.
+  process.once("SIGINT", () =>
+    Server.prototype.close.call(server, () => cluster.close().then(() => process.exit())),
+  );
   cluster.host.failed.addEventListener("abort", () => process.exit(1));
 }
 

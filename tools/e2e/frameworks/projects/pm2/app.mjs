@@ -1,3 +1,4 @@
+import { Server } from "node:net";
 import { openCluster } from "@coterie/cluster";
 import express from "express";
 
@@ -29,4 +30,8 @@ const server = app.listen(process.env.PORT ?? 3000, "127.0.0.1", (error) => {
 
 // Finish open requests first, and then running jobs. pm2 sends SIGINT.
 for (const signal of ["SIGINT", "SIGTERM"])
-  process.once(signal, () => server.close(() => cluster.close().then(() => process.exit())));
+  process.once(signal, () => {
+    // server.close() would cut connections whose request is on its way.
+    Server.prototype.close.call(server, () => cluster.close().then(() => process.exit()));
+    setInterval(() => server.closeIdleConnections(), 1_000);
+  });
