@@ -66,6 +66,8 @@ export class ClusterGuard implements Greeting {
   #identity: ClusterIdentity;
   /** The founders of the copy that this undecided node has met last. */
   #hostingFounders: readonly string[] | undefined;
+  /** The nodes on copied folders whose guest this node is. */
+  readonly #hostingCopies = new Set<NodeId>();
   readonly #met = new Map<NodeId, Met>();
   /** Peers that this node was configured to connect to. */
   readonly #configured = new Set<NodeId>();
@@ -157,6 +159,8 @@ export class ClusterGuard implements Greeting {
    * once this node has also met all its configured peers: other groups in the cluster may also make decisions.
    */
   settle(electors: readonly NodeId[]): void {
+    // A guest may be reading an old configuration in the copy's log. It gets the copy's identity once that node has decided.
+    if (isUndecided(this.#identity) && electors.some((id) => this.#hostingCopies.has(id))) return;
     this.#electors = electors;
     // Every new node may run a group of its own, so a single elector says nothing about the cluster.
     if (electors.length < 2) return;
@@ -254,8 +258,10 @@ export class ClusterGuard implements Greeting {
       return `${id} runs on a copy of its folder, and accepts connections from its cluster only after a node of it has admitted this one. It now dials ${peer}. If the refusal lasts, check that ${id} can reach its peers or seeds, and that the original ${id} has stopped`;
     } else if (verdict.same) {
       if (how === "found") return undefined;
-      if (isGuestOf(identity, lineage) && !isCopyOf(lineage, identity))
+      if (isGuestOf(identity, lineage) && !isCopyOf(lineage, identity)) {
         this.#hostingFounders = lineage.founders;
+        this.#hostingCopies.add(peer);
+      } else this.#hostingCopies.delete(peer);
       this.#learn(verdict.identity);
       return undefined;
     }

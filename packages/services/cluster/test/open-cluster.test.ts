@@ -7,6 +7,7 @@ import test from "ava";
 import { openCluster, recoverCluster } from "../src/index.ts";
 import { settingsOf } from "../src/settings/settings.ts";
 import "./backup/buckets/folder-bucket.cases.ts";
+import "./recovery/copied-survivor.cases.ts";
 import "./recovery/damaged-folder.cases.ts";
 import "./recovery/empty-nodes.cases.ts";
 import "./gateway/features.cases.ts";
