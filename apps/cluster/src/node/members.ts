@@ -150,6 +150,8 @@ export class Members implements Disposable {
   }
 
   async #carryOut({ joining, leaving, address, force, timeoutMs, isRepeat }: MembersChange): Promise<void> {
+    // A new leader refuses changes until it has committed an entry.
+    if (isRepeat) await this.#log.barrier({ timeoutMs });
     const { voters, learners } = this.#log.status();
     const all = [...voters, ...learners];
     const make = (change: MemberChange, at?: string): Promise<void> =>
