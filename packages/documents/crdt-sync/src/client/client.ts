@@ -186,7 +186,7 @@ export function connectDocuments(url: string, options: ConnectOptions = {}): Doc
           if (!isUnsent) stored.set(content, { name, total: totalOf(content) });
           if (isUnsent && token !== options.token) tokens.set(name, token);
           else if (token === options.token) tokens.delete(name);
-          const held = update && { document: name, update };
+          const held = update && { document: name, update, content };
           if (held) uploader.held.add(held);
           void Promise.resolve(copy?.idle()).then(() => {
             if (copy) closing?.delete(copy);
@@ -196,6 +196,7 @@ export function connectDocuments(url: string, options: ConnectOptions = {}): Doc
         },
       });
       rooms.set(own, room);
+      room.onStatus(({ isStored }) => isStored && uploader.stored(name, content));
       room.setPersistent(isPersistent);
       room.join();
       return room;

@@ -564,6 +564,8 @@ export class OpenRoom implements RetryableRoom {
   }
 
   #refused({ isFinal, code, reason }: ToClient & { readonly kind: "refused" }): void {
+    // This join was sent before the history that came with the last refusal. The next one is already scheduled.
+    if (this.#phase === "refused" && code === "invalid") return;
     if (!this.#outdated && mayReload(this.content, code, reason)) {
       this.#outdated = new RefusedError("invalid", reason);
       this.#suspend("joining");

@@ -23,6 +23,8 @@ export interface UploaderParts {
 interface HeldUpdate {
   readonly document: string;
   readonly update: Uint8Array;
+  /** What the room has shared. */
+  readonly content: object;
 }
 
 type Reply = ToClient & { readonly kind: "stored" | "refused" };
@@ -67,6 +69,12 @@ export class Uploader {
   /** Called when the program has deleted its copy of a document, or all copies. */
   discard(document?: string): void {
     for (const one of this.held) if (one.document === (document ?? one.document)) this.held.delete(one);
+  }
+
+  /** Called when a later room has stored all changes of this content. */
+  stored(document: string, content: object): void {
+    for (const one of this.held)
+      if (one.document === document && one.content === content) this.held.delete(one);
   }
 
   receive(message: ToClient & { readonly room: number }): void {

@@ -147,3 +147,41 @@ test.serial("an outdated copy is kept if only the browser's store has another ta
   t.deepEqual(next.content.value(), boardOf("unsent"));
   t.like(next.room.status, { isStored: false, error: { code: "invalid" } });
 });
+
+/** A page whose room is closed, and whose text has changed since the server has discarded its history. */
+async function closedPage(world) {
+  await served(world, { content: notes, forgetAfter: 1, idleMs: 4_000 });
+  const [page, writer] = ["page", "writer"].map((replica) =>
+    world.open(replica, { content: createDocument(notes, { replica }) }),
+  );
+  await world.runFor(50);
+  page.do(() => page.room[Symbol.dispose]());
+  writer.do(({ root }) => root.text.insert(0, "a"));
+  await world.runFor(50);
+  writer.kill();
+  await world.runFor(10_000);
+  page.do(({ root }) => root.text.insert(0, "b"));
+  return { ...page, open: () => page.do((content) => page.client.open("notes", content)) };
+}
+
+test.serial("retry during a join does not fail a page that returns", async (t) => {
+  using world = new Pages();
+  const page = await closedPage(world);
+  const room = page.open();
+  await world.runFor(0);
+  page.do(() => room.retry());
+  await world.runFor(10_000);
+  t.like(room.status, { isStored: true, error: undefined });
+});
+
+test.serial("a page may be left once a later room has stored what an upload could not", async (t) => {
+  using world = new Pages();
+  const page = await closedPage(world);
+  const first = page.open();
+  page.do(() => first[Symbol.dispose]());
+  await world.runFor(10_000);
+  t.true(page.asksToStay());
+  const room = page.open();
+  await world.runFor(10_000);
+  t.deepEqual([room.status.isStored, page.asksToStay()], [true, false]);
+});
