@@ -48,6 +48,15 @@ test("a foreign key locks its other table only if the transaction changes the li
     (await prepared(t, schema, text)).admin.exec(direct);
 });
 
+test("a new parent row locks no child table, unless the transaction has written that too", async (t) => {
+  const schema = `CREATE TABLE parent (id TEXT PRIMARY KEY); INSERT INTO parent VALUES ('a');
+    CREATE TABLE child (id INTEGER PRIMARY KEY, link REFERENCES parent DEFERRABLE INITIALLY DEFERRED)`;
+  const [insert, direct] = ["INSERT INTO parent VALUES ('b')", "INSERT INTO child VALUES (1, 'a')"];
+  (await prepared(t, schema, insert)).admin.exec(direct);
+  const { admin } = await prepared(t, schema, "INSERT INTO child VALUES (2, 'b')", insert);
+  t.throws(() => admin.exec(direct), locked);
+});
+
 test("deleting a vote unlocks its tables", async (t) => {
   const { admin, start, rows } = await prepared(t, undefined, "UPDATE x SET n = 1");
   admin.exec("DELETE FROM coterie_promises; UPDATE x SET n = 5");

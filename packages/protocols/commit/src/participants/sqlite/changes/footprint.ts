@@ -18,6 +18,20 @@ const explainable = /^(select|values|with|insert|replace|update|delete|savepoint
 const harmless =
   /^pragma (main \. )?(defer_foreign_keys|user_version|database_list|foreign_key_list|(table|index)_(x?info|list))\b/i;
 
+/**
+ * Leaves out the steps that look for rows which end a violation of a foreign key. They run only while the transaction has such a
+ * violation, and the query that has caused it has used their tables.
+ */
+function withoutRepairs<Step extends readonly unknown[]>(steps: readonly Step[]): Step[] {
+  let end = 0;
+  return steps.filter(([address, opcode, , target]) => {
+    if ((address as number) < end) return false;
+    // The addresses begin again in each trigger.
+    end = opcode === "FkIfZero" ? (target as number) : 0;
+    return true;
+  });
+}
+
 /** Must be called in the queries' transaction, with its session: without one, a DELETE may open no table. */
 export function footprintsOf(connection: Connection, texts: readonly string[]): Footprint[] {
   const objects = connection.rows(
@@ -40,7 +54,7 @@ export function footprintsOf(connection: Connection, texts: readonly string[]): 
   );
   const footprintOf = (text: string): Footprint => {
     const steps = explain(text);
-    const tables = steps.flatMap(([, opcode, , page, home, detail]) => {
+    const tables = withoutRepairs(steps).flatMap(([, opcode, , page, home, detail]) => {
       if (opcode === "VOpen" || opcode === "VUpdate")
         return getOrCreate(virtuals, detail, () => virtualAt(detail));
       return (/^(OpenRead|OpenWrite|ReopenIdx)$/.test(opcode) && home === 0 && owners.get(page)) || [];
