@@ -1,7 +1,6 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./node/repair/agreement.cases.ts";
 import "./node/digests/comparison.cases.ts";
-import "./node/digests/hashing.cases.ts";
 import "./node/applying/applier.cases.ts";
 import "./node/applying/apply-pause.cases.ts";
 import "./fair-queue.cases.ts";

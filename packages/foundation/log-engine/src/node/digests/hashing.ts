@@ -37,8 +37,6 @@ export class Hashing {
   #period = -1;
   #sampledAt = Number.NEGATIVE_INFINITY;
   #restsUntil = Number.NEGATIVE_INFINITY;
-  /** A program's own digest cannot be split into steps, so a slow one also postpones the samples. */
-  #samplesRestUntil = Number.NEGATIVE_INFINITY;
   #cancel: Cancel | undefined;
   #isStopped = false;
 
@@ -56,8 +54,7 @@ export class Hashing {
   }
 
   #programsDigest(isDue: boolean): StateDigest | undefined {
-    const { clock, replica, initialFields } = this.#parts;
-    const began = clock.now();
+    const { replica, initialFields } = this.#parts;
     let text: string | undefined;
     try {
       text = replica.digest();
@@ -65,7 +62,6 @@ export class Hashing {
       // A digest need not work on the first states, such as an empty list.
       if (isDue) throw error;
     }
-    this.#samplesRestUntil = began + (clock.now() - began) * restMsPerStep;
     if (text === undefined) return undefined;
     // Another release may have another digest of a correct state.
     const scheme = `own ${replica.version}`;
@@ -80,7 +76,7 @@ export class Hashing {
     this.#period = period;
     const now = this.#parts.clock.now();
     // Log time passes quickly while a member catches up.
-    if (now - this.#sampledAt < sampleMs / 4 || now < this.#samplesRestUntil) return;
+    if (now - this.#sampledAt < sampleMs / 4) return;
     this.#sampledAt = now;
     this.now({ sampleAt: index });
   }
@@ -117,8 +113,7 @@ export class Hashing {
   soon(): void {
     if (this.#cancel || this.#isStopped) return;
     const { clock, applier } = this.#parts;
-    const at = Math.max(clock.now() + quietMs, this.#restsUntil, this.#samplesRestUntil);
-    this.#hashAt(at, applier.position, this.steps({}));
+    this.#hashAt(Math.max(clock.now() + quietMs, this.#restsUntil), applier.position, this.steps({}));
   }
 
   #hashAt(at: number, position: Position, steps: Iterator<void, Digest | undefined>): void {
@@ -126,7 +121,7 @@ export class Hashing {
     this.#cancel = clock.wake(at, () => {
       this.#cancel = undefined;
       if (!applier.isIdle || applier.isRestoring) return;
-      if (applier.position !== position || at < this.#samplesRestUntil) return this.soon();
+      if (applier.position !== position) return this.soon();
       if (position.index === 0 || !isWanted()) return;
       this.#restsUntil = Math.max(this.#restsUntil, clock.now()) + restMsPerStep;
       if (!this.#step(steps)) this.#hashAt(clock.now() + 1, position, steps);
