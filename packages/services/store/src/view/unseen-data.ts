@@ -107,7 +107,7 @@ const probeAt = (path: Path): Unseen => ({ path, stored: senseless });
 const probesOf = (parts: readonly Unseen[]): Unseen[] =>
   parts.map(({ path, probe }) => ({ path, stored: probe }));
 
-/** Leaves out the parts whose probes the schema refuses by their paths. A search would read the whole value for each of them. */
+/** Leaves out the parts whose senseless probes the schema refuses by their paths. A search would read the whole value for each of them. */
 async function withoutRefused(
   value: unknown,
   parts: readonly Unseen[],
@@ -121,7 +121,7 @@ async function withoutRefused(
     for (const { path } of error instanceof InvalidInputError ? error.issues : [])
       for (let end = 1; end <= path.length; end++)
         refused.add(JSON.stringify(path.slice(0, end).map(String)));
-    return parts.filter(({ path }) => !refused.has(JSON.stringify(path)));
+    return parts.filter(({ path, probe }) => probe !== senseless || !refused.has(JSON.stringify(path)));
   }
 }
 

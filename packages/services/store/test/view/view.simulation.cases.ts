@@ -315,3 +315,15 @@ test("an update does not check the whole value again for each entry with a renam
   });
   t.true(checks < 10, `${checks}`);
 });
+
+test("an update keeps an unknown field in a part that another field's issue names", async (t) => {
+  const schema = z
+    .object({ n: z.number(), max: z.unknown().optional(), items: z.array(z.object({ id: z.number() })) })
+    .refine(({ max }) => max === undefined || typeof max === "number", { path: ["items"] })
+    .transform(({ max: _, ...rest }) => rest);
+  await run(await members(4), async (store) => {
+    await store.put("a", '{"n":1,"max":5,"items":[{"id":1,"by":"x"}]}');
+    await storeView(store, "", { schema }).update("a", (value) => ({ ...value, n: 2 }));
+    t.is((await store.get("a")).value, '{"n":2,"items":[{"id":1,"by":"x"}]}');
+  });
+});
