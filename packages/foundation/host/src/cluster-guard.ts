@@ -160,7 +160,7 @@ export class ClusterGuard implements Greeting {
    */
   settle(electors: readonly NodeId[]): void {
     // A guest may be reading an old configuration in the copy's log. It gets the copy's identity once that node has decided.
-    if (isUndecided(this.#identity) && electors.some((id) => this.#hostingCopies.has(id))) return;
+    if (isUndecided(this.#identity) && this.#hostingCopies.size > 0) return;
     this.#electors = electors;
     // Every new node may run a group of its own, so a single elector says nothing about the cluster.
     if (electors.length < 2) return;
