@@ -66,8 +66,9 @@ test("folder.ts: no file is lost when all processes are replaced one by one", as
   for (const number of [3, 4, 5]) {
     await start(number);
     await stop(number - 3);
-    // Reading all files makes sure that they are replicated again before the next process stops.
     for (const name of names) t.is(await (await ask(number, name)).text(), `file ${name}`);
+    // If the next process stopped before gossip has noticed this failure, most replicas would have failed together.
+    if (number < 5) await new Promise((resolve) => setTimeout(resolve, 15_000));
   }
 });
 
