@@ -1,5 +1,3 @@
-import "./app.cases.ts";
-import "./package.cases.ts";
 import "./stack-suite.cases.ts";
 import "./stack-folders.cases.ts";
 import "./stack-groups.cases.ts";

@@ -6,7 +6,7 @@ export const planted = [
     file: "src/core/two-phase/coordinator-core.ts",
     find: 'whenDurable: [{ type: "decided", transaction: open.id }],\n    });',
     replace: 'whenDurable: [],\n    });\n    this.#emit({ type: "decided", transaction: open.id });',
-    test: "test/quick.test.ts",
+    test: "test/main.test.ts",
   },
   {
     name: "hears-before-it-has-recovered",
@@ -14,7 +14,7 @@ export const planted = [
     file: "src/core/two-phase/participants-core.ts",
     find: "    if (!this.isReady(name)) return;\n",
     replace: "",
-    test: "test/quick.test.ts",
+    test: "test/main.test.ts",
   },
   {
     name: "commits-a-part",
@@ -22,7 +22,7 @@ export const planted = [
     file: "src/core/two-phase/participants-core.ts",
     find: "if (branch.operations !== operations || incarnation !== this.#options.incarnation) {",
     replace: "if (false as boolean) {",
-    test: "test/quick.test.ts",
+    test: "test/main.test.ts",
   },
   {
     name: "uncertain-says-abort",
@@ -30,7 +30,7 @@ export const planted = [
     file: "src/core/two-phase/participants-core.ts",
     find: 'if (value || known === "aborting"',
     replace: 'if (value || known === "prepared" || known === "aborting"',
-    test: "test/nodes.simulation.test.ts",
+    test: "test/main.simulation.test.ts",
   },
   {
     name: "promises-before-durable",
@@ -38,7 +38,7 @@ export const planted = [
     file: "src/participants/key-values/store.ts",
     find: "await this.#journal?.prepare(id, transaction);",
     replace: "void this.#journal?.prepare(id, transaction).catch(() => {});",
-    test: "test/nodes.simulation.test.ts",
+    test: "test/main.simulation.test.ts",
   },
   {
     name: "no-majority",
@@ -46,7 +46,7 @@ export const planted = [
     file: "src/core/three-phase/quorum-core.ts",
     find: "if (2 * counted.length > members.length)",
     replace: "if (2 * counted.length > members.length - 2)",
-    test: "test/nodes.simulation.test.ts",
+    test: "test/main.simulation.test.ts",
   },
   {
     name: "ignores-earlier-attempts",
@@ -54,7 +54,7 @@ export const planted = [
     file: "src/core/three-phase/quorum-core.ts",
     find: "lead.commit = latest.attempt > 0 && latest.commit;",
     replace: "lead.commit = false;",
-    test: "test/nodes.simulation.test.ts",
+    test: "test/main.simulation.test.ts",
   },
   {
     name: "accepts-some-votes",
@@ -62,7 +62,7 @@ export const planted = [
     file: "src/core/paxos-commit/acceptor-votes.ts",
     find: "participants.every((site)",
     replace: "participants.some((site)",
-    test: "test/quick.test.ts",
+    test: "test/main.test.ts",
   },
   {
     name: "reads-what-has-changed",
@@ -70,7 +70,7 @@ export const planted = [
     file: "src/participants/replicated/key-values-machine.ts",
     find: "(data.get(key)?.[1] ?? 0) === version && ",
     replace: "",
-    test: "test/nodes.simulation.test.ts",
+    test: "test/main.simulation.test.ts",
   },
   {
     name: "reads-do-not-hold",
@@ -78,7 +78,7 @@ export const planted = [
     file: "src/participants/replicated/replicated-key-values.ts",
     find: " && participants.length === 0",
     replace: "",
-    test: "test/nodes.simulation.test.ts",
+    test: "test/main.simulation.test.ts",
   },
   {
     name: "promises-without-a-rehearsal",
@@ -86,7 +86,7 @@ export const planted = [
     file: "src/participants/sqlite/changes/recording.ts",
     find: "      replay(connection, { tables, sequences });\n      const wrong = this.#touched.find((rows) => !rows.hasResult());\n",
     replace: "      const wrong = undefined;\n",
-    test: "test/quick.test.ts",
+    test: "test/main.test.ts",
   },
   {
     name: "oldest-loses",
@@ -94,7 +94,7 @@ export const planted = [
     file: "src/participants/key-values/lock-cycles.ts",
     find: "(isOlder(a, b) ? b : a)",
     replace: "(isOlder(a, b) ? a : b)",
-    test: "test/quick.test.ts",
+    test: "test/main.test.ts",
   },
   {
     name: "closing-aborts-a-decision",
@@ -102,7 +102,7 @@ export const planted = [
     file: "src/core/two-phase/participants-core.ts",
     find: 'if (branch.phase === "working") this.#abandon(branch, now);',
     replace: "this.#abandon(branch, now);",
-    test: "test/quick.test.ts",
+    test: "test/main.test.ts",
   },
   {
     name: "forced-before-the-sync",
@@ -110,7 +110,7 @@ export const planted = [
     file: "src/core/two-phase/participants-core.ts",
     find: 'whenDurable: [{ type: "forced", name, transaction }],\n    });',
     replace: "whenDurable: [],\n    });\n    this.forced(name, transaction);",
-    test: "test/quick.test.ts",
+    test: "test/main.test.ts",
   },
   {
     name: "commit-not-awaited",

@@ -6,7 +6,7 @@ export const planted = [
     file: "src/core/synod/synod-core.ts",
     find: "accepted: record.accepted && acceptedOf(record.accepted)",
     replace: "accepted: undefined",
-    test: "test/quick.test.ts",
+    test: "test/main.test.ts",
   },
   {
     name: "promise-forgotten",
@@ -14,7 +14,7 @@ export const planted = [
     file: "src/core/synod/synod-core.ts",
     find: "promised: record.promised ?? noBallot,",
     replace: "promised: noBallot,",
-    test: "test/quick.test.ts",
+    test: "test/main.test.ts",
   },
   {
     name: "answered-before-sync",
@@ -22,7 +22,7 @@ export const planted = [
     file: "src/core/synod/synod-core.ts",
     find: 'this.#effects.push({ type: "persist", records: [record], whenDurable });',
     replace: 'this.#effects.push(...whenDurable, { type: "persist", records: [record], whenDurable: [] });',
-    test: "test/quick.test.ts",
+    test: "test/main.test.ts",
   },
   {
     name: "earliest-value-proposed",
@@ -30,7 +30,7 @@ export const planted = [
     file: "src/core/synod/proposer.ts",
     find: "isBefore(found.ballot, one.ballot)",
     replace: "isBefore(one.ballot, found.ballot)",
-    test: "test/quick.test.ts",
+    test: "test/main.test.ts",
   },
   {
     name: "late-promises-count",
@@ -38,7 +38,7 @@ export const planted = [
     file: "src/core/synod/proposer.ts",
     find: " || !sameBallot(ballot, proposer.ballot)",
     replace: "",
-    test: "test/quick.test.ts",
+    test: "test/main.test.ts",
   },
   {
     name: "ballots-added-up",
@@ -46,7 +46,7 @@ export const planted = [
     file: "src/core/synod/learner.ts",
     find: "if (sameBallot(other.ballot, ballot)) count++",
     replace: "count++",
-    test: "test/quick.test.ts",
+    test: "test/main.test.ts",
   },
   {
     name: "inquiry-answered-before-the-sync",
@@ -54,7 +54,7 @@ export const planted = [
     file: "src/core/synod/synod-core.ts",
     find: 'this.#persist([this.#message(from, { $case: "accepted", value: accepted })])',
     replace: 'this.#send(from, { $case: "accepted", value: accepted })',
-    test: "test/quick.test.ts",
+    test: "test/main.test.ts",
   },
   {
     name: "replaced-folder-votes",
@@ -62,7 +62,7 @@ export const planted = [
     file: "src/core/synod/roll.ts",
     find: "!isTaken && lists(charter, acceptors, id, own.mark)",
     replace: '!isTaken && charter !== ""',
-    test: "test/quick.test.ts",
+    test: "test/main.test.ts",
   },
   {
     name: "copy-founds",
@@ -70,7 +70,7 @@ export const planted = [
     file: "src/core/synod/seat.ts",
     find: "!isFree && !folder.isAdopted",
     replace: "false",
-    test: "test/quick.test.ts",
+    test: "test/main.test.ts",
   },
   {
     name: "founded-in-one-round",
@@ -78,7 +78,7 @@ export const planted = [
     file: "src/core/synod/roll.ts",
     find: " || all.some((one) => one.heard !== heard)",
     replace: "",
-    test: "test/quick.test.ts",
+    test: "test/main.test.ts",
   },
   {
     name: "votes-under-two-charters",
@@ -86,7 +86,7 @@ export const planted = [
     file: "src/core/synod/roll.ts",
     find: "!isTaken && ",
     replace: "",
-    test: "test/quick.test.ts",
+    test: "test/main.test.ts",
   },
   {
     name: "adoption-asks-a-majority",
@@ -94,6 +94,6 @@ export const planted = [
     file: "src/core/synod/roll.ts",
     find: "heard + asksAll",
     replace: "heard",
-    test: "test/quick.test.ts",
+    test: "test/main.test.ts",
   },
 ];

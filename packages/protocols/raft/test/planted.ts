@@ -6,7 +6,7 @@ export const planted = [
     file: "../../foundation/replication/src/core/replication/replication.ts",
     find: "deferred?.term === s.term && deferred.from === s.leader",
     replace: 'deferred && s.role === "follower"',
-    test: "test/quick.test.ts",
+    test: "test/main.test.ts",
   },
   {
     name: "held-request-of-an-old-term",
@@ -14,7 +14,7 @@ export const planted = [
     file: "../../foundation/replication/src/core/proposals/proposals.ts",
     find: "s.held = undefined;\n  for (const [term, ...request] of requests) if (term === s.term)",
     replace: "s.held = undefined;\n  for (const [term, ...request] of requests)",
-    test: "test/quick.test.ts",
+    test: "test/main.test.ts",
   },
   {
     name: "forwarded-command-withdrawn",
@@ -22,7 +22,7 @@ export const planted = [
     file: "../../foundation/replication/src/core/proposals/pending-proposals.ts",
     find: "return !this.#forwarding.withdraw(proposal);",
     replace: "return false;",
-    test: "test/quick.test.ts",
+    test: "test/main.test.ts",
   },
   {
     name: "lease-before-the-first-commit",
@@ -30,7 +30,7 @@ export const planted = [
     file: "../../foundation/replication/src/core/reads/local-reads.ts",
     find: 'leaseReads && s.role === "leader" && s.commit >= s.termStart',
     replace: 'leaseReads && s.role === "leader"',
-    test: "test/quick.test.ts",
+    test: "test/main.test.ts",
   },
   {
     name: "joint-left-before-its-commit",
@@ -38,7 +38,7 @@ export const planted = [
     file: "../../foundation/replication/src/core/membership/membership-changes.ts",
     find: "return s.members.index > s.commit || s.commit < s.termStart ?",
     replace: "return s.commit < s.termStart ?",
-    test: "test/quick.test.ts",
+    test: "test/main.test.ts",
   },
   {
     name: "offer-without-quorum",
@@ -46,7 +46,7 @@ export const planted = [
     file: "../../foundation/replication/src/core/reads/pair-reads.ts",
     find: "voter === follower)) > 0",
     replace: "voter === follower)) >= 0",
-    test: "test/quick.test.ts",
+    test: "test/main.test.ts",
   },
   {
     name: "offer-by-half-a-joint",
@@ -55,7 +55,7 @@ export const planted = [
     find: "reachedByFolders(s,",
     replace:
       "reachedByFolders({ ...s, members: Object.create(s.members, { outgoing: { value: [] }, counts: { value: () => true } }) },",
-    test: "test/quick.test.ts",
+    test: "test/main.test.ts",
   },
   {
     name: "offer-to-a-learner",
@@ -63,7 +63,7 @@ export const planted = [
     file: "../../foundation/replication/src/core/reads/pair-reads.ts",
     find: "return reachedByFolders(",
     replace: "return s.members.voters.length <= 3 || reachedByFolders(",
-    test: "test/quick.test.ts",
+    test: "test/main.test.ts",
   },
   {
     name: "offer-of-an-old-commit",
@@ -71,7 +71,7 @@ export const planted = [
     file: "../../foundation/replication/src/core/reads/pair-reads.ts",
     find: "s.commit < s.termStart || ",
     replace: "",
-    test: "test/quick.test.ts",
+    test: "test/main.test.ts",
   },
   {
     name: "offer-of-an-old-leader",
@@ -81,7 +81,7 @@ export const planted = [
     replace: `    if (body.$case === "readRequest") onReadRequest(s, from, { ...body.value, survey: false });
     if (body.value.surveyed === false) return onReadResponse(s, body.value);
     if (onQuorumRead(s, from, body, term)) return;`,
-    test: "test/quick.test.ts",
+    test: "test/main.test.ts",
   },
   {
     name: "read-joins-a-request",
@@ -89,6 +89,6 @@ export const planted = [
     file: "../../foundation/replication/src/core/reads/pending-reads.ts",
     find: "this.#open ??= this.#nextTicket++;",
     replace: "this.#open ??= [...this.asked.keys()][0] ?? this.#nextTicket++;",
-    test: "test/quick.test.ts",
+    test: "test/main.test.ts",
   },
 ];

@@ -1,0 +1,2 @@
+import "./app.cases.ts";
+import "./package.cases.ts";
