@@ -158,9 +158,9 @@ export class ClusterGuard implements Greeting {
    * Call this when a majority of `electors` has committed a decision together with this node. The cluster's identity is fixed
    * once this node has also met all its configured peers: other groups in the cluster may also make decisions.
    */
-  settle(electors: readonly NodeId[]): void {
-    // A guest may be reading an old configuration in the copy's log. It gets the copy's identity once that node has decided.
-    if (isUndecided(this.#identity) && this.#hostingCopies.size > 0) return;
+  settle(electors: readonly NodeId[], leader?: NodeId): void {
+    // A guest that follows a copy may be reading an old configuration. It gets the copy's identity once that node has decided.
+    if (isUndecided(this.#identity) && leader !== undefined && this.#hostingCopies.has(leader)) return;
     this.#electors = electors;
     // Every new node may run a group of its own, so a single elector says nothing about the cluster.
     if (electors.length < 2) return;

@@ -399,8 +399,8 @@ class RealHost implements Host, Closable {
     withoutContext(() => this.#failure.abort(error));
   }
 
-  settle(electors: readonly NodeId[]): void {
-    this.#guard.settle(electors);
+  settle(electors: readonly NodeId[], leader?: NodeId): void {
+    this.#guard.settle(electors, leader);
   }
 
   async beginCluster(): Promise<boolean> {

@@ -375,3 +375,13 @@ test("a client that belongs to no cluster may return with an older folder", (t) 
   t.is(guard.judge("x", greeting(5), "comes"), undefined);
   t.is(guard.judge("x", greeting(4), "comes"), undefined);
 });
+
+test("new nodes that have met a copy decide on their own, unless the copy leads them", (t) => {
+  for (const leader of ["a", "x"]) {
+    const [a, b] = [fresh("a"), fresh("b")];
+    const copy = new Node("x", identityOfCopy(fresh("x").lineage));
+    t.deepEqual([link(copy, a), link(copy, b), link(a, b)], [undefined, undefined, undefined]);
+    a.guard.settle(["a", "b"], leader);
+    t.is(a.lineage.settled, leader === "a");
+  }
+});

@@ -42,9 +42,9 @@ export interface Host extends AsyncDisposable {
   /**
    * Consensus protocols call this when a majority of `electors` has committed a decision together with this node. From then on,
    * the cluster refuses connections from any other cluster that has committed a decision. Until then, any cluster admits a node
-   * with a new folder. Repeated calls are harmless.
+   * with a new folder. Repeated calls are harmless. `leader` is the node from which this one has the decision.
    */
-  settle?(electors: readonly NodeId[]): void;
+  settle?(electors: readonly NodeId[], leader?: NodeId): void;
   /**
    * Call this on a node that bootstraps a cluster. It fixes the cluster's identity at once, so that the node still admits new
    * nodes but refuses every other cluster. Resolves with true once the identity is on disk, and with false if the node has

@@ -591,8 +591,8 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
 
   /** Called while there is a leader, so the voters belong together. */
   #noteVoters(): void {
-    const { members, folder } = this.inspect();
-    this.#host.settle?.(members.voters);
+    const { members, folder, leader } = this.inspect();
+    this.#host.settle?.(members.voters, leader ?? undefined);
     this.#registration?.noteMembers(idsIn(members.configuration));
     if (this.#keepsRecord && members.isVoter(this.#host.id))
       this.#registration?.keepRecord(members.voters, { asksPeers: !folder.isOriginal });
