@@ -17,7 +17,7 @@ export const floorVersion = 8;
 
 export const thisRelease: Release = {
   // `npm run release:version` sets the name.
-  name: "1.2.0",
+  name: "2.0.0",
   floor: floorVersion,
   latest: floorVersion,
   versions: { [floorVersion]: formatFloor },
