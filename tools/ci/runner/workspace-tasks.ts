@@ -22,7 +22,7 @@ async function lint(steps: Steps): Promise<void> {
   await runScripts(steps, "layers shape imports exports internal links error-page");
   if (process.env.TEST_FILES === "main") return;
   await steps.check("workflows", [".ci/check-workflows"]);
-  await runScripts(steps, "changesets");
+  await runScripts(steps, "changesets protos");
   // This rule scans the whole workspace even for one file, so biome.json leaves it out.
   const rule = ["--config-path=biome.workspace.json", "--only=nursery/noFloatingPromises"];
   await steps.check("floating promises", ["biome", "lint", ...rule, "."]);
