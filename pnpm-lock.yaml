@@ -3522,6 +3522,9 @@ importers:
       '@coterie/host':
         specifier: workspace:*
         version: link:../../../packages/foundation/host
+      '@coterie/log-engine':
+        specifier: workspace:*
+        version: link:../../../packages/foundation/log-engine
       '@coterie/paxos':
         specifier: workspace:*
         version: link:../../../packages/protocols/paxos
@@ -3531,9 +3534,15 @@ importers:
       '@coterie/raft':
         specifier: workspace:*
         version: link:../../../packages/protocols/raft
+      '@coterie/stack':
+        specifier: workspace:*
+        version: link:../../../packages/protocols/stack
       '@coterie/state-machine':
         specifier: workspace:*
         version: link:../../../packages/foundation/state-machine
+      '@coterie/transport':
+        specifier: workspace:*
+        version: link:../../../packages/foundation/transport
       '@coterie/zab':
         specifier: workspace:*
         version: link:../../../packages/protocols/zab

@@ -73,7 +73,7 @@ jobs:
       # Each release creates tags such as @coterie/raft@2.0.0. The commit is the last version before the first tag.
       - name: Check out the last release
         run: |
-          release=$(git describe --tags --abbrev=0 --match '*coterie*@*' HEAD^ || echo b574dab63a7881c7d4af263bba0a77da919af0c2)
+          release=$(git describe --tags --abbrev=0 --match '*coterie*@*' HEAD^ || echo 1098d980390e700d872781f30e787494582718f2)
           git worktree add --detach "$RUNNER_TEMP/release" "$release"
       - run: npm run nx -- run-many -t generate
         working-directory: ${{ runner.temp }}/release
@@ -82,13 +82,13 @@ jobs:
       - run: npm run nx -- upgrade @coterie/demo --from "$RUNNER_TEMP/release" --secure --kill
       - run: npm run nx -- behavior @coterie/upgrades --from "$RUNNER_TEMP/release"
         if: ${{ !cancelled() }}
-      - run: npm run nx -- cluster @coterie/upgrades --from "$RUNNER_TEMP/release"
+      - run: npm run nx -- rolling @coterie/upgrades --from "$RUNNER_TEMP/release"
         if: ${{ !cancelled() }}
       - run: npm run nx -- folders @coterie/upgrades --from "$RUNNER_TEMP/release"
         if: ${{ !cancelled() }}
       - run: npm run nx -- packages @coterie/upgrades --from "$RUNNER_TEMP/release"
         if: ${{ !cancelled() }}
-      - run: .ci/install && cd packages/protocols/commit && LAST_RELEASE="$RUNNER_TEMP/release" npx ava test/participants/sqlite.trial.ts
+      - run: .ci/install && cd packages/protocols/commit && LAST_RELEASE="$RUNNER_TEMP/release" npx ava test/participants/sqlite/processes.trial.ts
         if: ${{ !cancelled() }}
 
   # This suite runs what users deploy, so it gets more than its share of `simulate all`.

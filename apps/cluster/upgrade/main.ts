@@ -1,10 +1,9 @@
-// Upgrades a cluster from 1.2.0 to this version while clients write and read: all nodes stop, and then start again. At the end, the
+// Upgrades a cluster from the last release one node at a time, and rolls it back, while clients write and read. At the end, the
 // clients' history must be linearizable.
 //
-//   git worktree add ../old b574dab63 && (cd ../old && npm run nx -- run-many -t generate)
-//   npm run nx -- upgrade @coterie/demo --from ../old [--secure] [--kill] [--seconds 5] [--clients 10]
+//   npm run nx -- upgrade @coterie/demo --from ../last [--secure] [--kill] [--seconds 5] [--clients 10]
 //
-// `--from` is a checkout of 1.2.0, which the first command creates.
+// `--from` is a checkout of the last release. See tools/e2e/upgrades/README.md.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -14,12 +13,12 @@ import { judge, say } from "../chaos/run.ts";
 import { upgrade } from "./upgrade.ts";
 
 const options = new Command("upgrade")
-  .requiredOption("--from <folder>", "a checkout of 1.2.0")
+  .requiredOption("--from <folder>", "a checkout of the last release")
   .option("--nodes <count>", "how many nodes", Number, 5)
   .option("--clients <count>", "how many clients", Number, 10)
   .option("--seconds <count>", "how long the clients work in each phase", Number, 5)
   .option("--secure", "with encrypted links", false)
-  .option("--kill", "end the old nodes by SIGKILL", false)
+  .option("--kill", "end the nodes by SIGKILL", false)
   .parse()
   .opts<{ from: string; nodes: number; clients: number; seconds: number; secure: boolean; kill: boolean }>();
 

@@ -8,14 +8,14 @@ import { Supervisor } from "../src/lab/supervisor/supervisor.ts";
 import { programArguments } from "../src/paths.ts";
 
 export interface UpgradeOptions {
-  /** A checkout of 1.2.0. */
+  /** A checkout of the last release. */
   readonly from: string;
   readonly nodes: number;
   readonly clients: number;
   /** How long the clients work in each phase. */
   readonly seconds: number;
   readonly secure: boolean;
-  /** Whether to kill the old nodes instead of stopping them cleanly. */
+  /** Whether to kill the nodes instead of stopping them cleanly. */
   readonly kill: boolean;
   readonly directory: string;
   readonly say: (text: string) => void;
@@ -33,7 +33,7 @@ export interface UpgradeReport {
 /** The time limit for a node to catch up after its start. */
 const readyMs = 60_000;
 
-/** Starts a cluster of 1.2.0, stops all nodes, and starts them with this version. The last node starts later. */
+/** Starts a cluster of the last release. Replaces one node at a time with this version, and then rolls each back. */
 export async function upgrade(options: UpgradeOptions): Promise<UpgradeReport> {
   const { from, nodes, clients: count, seconds, secure, kill, directory, say } = options;
   const failures: string[] = [];
@@ -42,11 +42,11 @@ export async function upgrade(options: UpgradeOptions): Promise<UpgradeReport> {
     onEnded: (member, ending) => failures.push(`${member.id}: ${ending.lastError || ending.signal}`),
   });
   const { members } = supervisor;
-  for (const member of members)
-    member.program = ["--conditions=@coterie/source", `${from}/apps/cluster/src/main.ts`];
+  const lastRelease = ["--conditions=@coterie/source", `${from}/apps/cluster/src/main.ts`];
+  for (const member of members) member.program = lastRelease;
   await supervisor.start();
   await Promise.all(members.map(caughtUp));
-  say(`${nodes} nodes of 1.2.0 have a leader`);
+  say(`${nodes} nodes of the last release have a leader`);
   const clients = startClients(
     members.map(({ url }) => url),
     count,
@@ -54,21 +54,19 @@ export async function upgrade(options: UpgradeOptions): Promise<UpgradeReport> {
   );
   const watch = watchGaps(clients);
   await sleep(seconds * 1_000);
-  await Promise.all(
-    members.map((member) => (kill ? supervisor.kill(member) : supervisor.stopMember(member))),
-  );
-  say("all nodes have stopped");
-  for (const member of members) member.program = programArguments;
-  const first = nodes < 3 ? members : members.slice(0, -1);
-  for (const running of new Set([first, members])) {
-    await Promise.all(running.map((member) => supervisor.startMember(member)));
-    await Promise.all(running.map(caughtUp));
-    const before = clients.counts.ok;
-    await sleep(seconds * 1_000);
-    if (clients.counts.ok === before)
-      failures.push(`${running.length} nodes of this version have answered no client`);
-    say(`${running.length} nodes run this version`);
-  }
+  const releases = { "this version": programArguments, "the last release": lastRelease };
+  for (const [release, program] of Object.entries(releases))
+    for (const member of members) {
+      await (kill ? supervisor.kill(member) : supervisor.stopMember(member));
+      member.program = program;
+      await supervisor.startMember(member);
+      await Promise.all(members.map(caughtUp));
+      const before = clients.counts.ok;
+      await sleep(seconds * 1_000);
+      if (clients.counts.ok === before)
+        failures.push(`no client was answered after ${member.id} had started ${release}`);
+      say(`${member.id} runs ${release}`);
+    }
   const longestGapMs = watch();
   return { history: await clients.stop(), counts: clients.counts, longestGapMs, failures };
 }

@@ -1,12 +1,12 @@
 // What the scripts share: their arguments, their temporary folder, and the processes of each release.
 import assert from "node:assert/strict";
 import { fork } from "node:child_process";
-import { hash } from "node:crypto";
 import { once } from "node:events";
-import { mkdtempSync, openSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { parseArgs } from "node:util";
+import { setTimeout as sleep } from "node:timers/promises";
+import { inspect, parseArgs } from "node:util";
 import { packageFolders, root } from "../../../launch/projects.mjs";
 import type { Reply, Request } from "./child.ts";
 
@@ -20,11 +20,12 @@ export interface Process<Program extends Calls> extends AsyncDisposable {
   ): Promise<Awaited<ReturnType<Program[Name]>>>;
   /** What the processes with this label and release have printed. */
   output(): string;
+  readonly pid: number;
 }
 
 const { values } = parseArgs({ options: { from: { type: "string" }, only: { type: "string" } } });
 const { from } = values;
-/** Selects the programs of `behavior` and the scenes of `folders` by a part of their title. */
+/** Selects programs, scenes and deployments by a part of their title. */
 export const only: string = values.only ?? "";
 // Without this check, a wrong path would compare today's packages with themselves.
 if (!from || !packageFolders(resolve(root, from)).has("cluster")) {
@@ -32,7 +33,9 @@ if (!from || !packageFolders(resolve(root, from)).has("cluster")) {
   process.exit(2);
 }
 export const checkouts: Record<Release, string> = { last: resolve(root, from), today: root };
+export const patienceMs = 90_000;
 const callMsMax = 180_000;
+let hasChecked = false;
 export const env: NodeJS.ProcessEnv = {
   // A variable such as COTERIE_URL would send the load to a real cluster.
   ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("COTERIE_"))),
@@ -66,6 +69,8 @@ export async function start<Program extends Calls>(
     stdio: ["ignore", log, log, "ipc"],
   });
   child.once("exit", (code, signal) => assert(child.killed, `${title} has ended with ${signal ?? code}`));
+  // Each open call has a listener.
+  child.setMaxListeners(0);
   await once(child, "message");
   child.on("message", (reply: Reply) => child.emit(`reply ${reply.number}`, reply));
   let calls = 0;
@@ -75,11 +80,13 @@ export async function start<Program extends Calls>(
       killed.signal.throwIfAborted();
       const number = ++calls;
       using _limit = setTimeout(() => assert.fail(`${title} hangs in ${name}`), callMsMax);
-      child.send({ number, name, args } satisfies Request);
+      // A kill can break the pipe, and `killed` reports that.
+      child.send({ number, name, args } satisfies Request, () => {});
       const [{ value, error }] = (await once(child, `reply ${number}`, { signal: killed.signal })) as [Reply];
       if (error) throw Object.assign(new Error(`${title}, ${name}: ${error.text}`), { code: error.code });
       return value as never;
     },
+    pid: child.pid!,
     output: () => readFileSync(logFile, "utf8"),
     async [Symbol.asyncDispose]() {
       killed.abort();
@@ -88,18 +95,29 @@ export async function start<Program extends Calls>(
   };
 }
 
-function hashesOf(directory: string): Map<string, string> {
-  return new Map(
-    readdirSync(directory, { recursive: true, withFileTypes: true }).map((entry) => {
-      const path = join(entry.parentPath, entry.name);
-      return [path, entry.isFile() ? hash("sha256", readFileSync(path)) : ""];
-    }),
-  );
+/** Repeats an assertion until it holds. Throws its last error if that takes too long. */
+export async function soon<T>(check: () => T): Promise<Awaited<T>> {
+  for (const end = performance.now() + patienceMs; ; await sleep(200))
+    try {
+      return await check();
+    } catch (error) {
+      if (!(error instanceof assert.AssertionError) || performance.now() > end) throw error;
+    }
 }
 
-/** Checks that `open` refuses the folder as too new, and changes no byte of it. */
-export async function assertRefused(directory: string, open: () => Promise<unknown>): Promise<void> {
-  const before = hashesOf(directory);
-  await assert.rejects(open, { code: "HOST_NEWER_DATA" });
-  assert.deepEqual(hashesOf(directory), before);
+/** Runs a check whose title `--only` selects, and prints its outcome. `label` is the title as a file name. */
+export async function check(title: string, run: (label: string) => Promise<void>): Promise<void> {
+  if (!title.includes(only)) return;
+  hasChecked = true;
+  try {
+    await run(title.replace(/\W+/g, "-"));
+    say(`ok    ${title}`);
+  } catch (error) {
+    say(`FAIL  ${title}: ${inspect(error)}`);
+    process.exitCode = 1;
+  }
+}
+
+export function assertChecked(): void {
+  assert(hasChecked, `No title contains "${only}".`);
 }

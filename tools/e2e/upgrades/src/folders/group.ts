@@ -3,11 +3,10 @@ import { cpSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { freePorts, until } from "@coterie/test-support";
-import { folder, type Process, type Release, start } from "../trial.ts";
+import { folder, type Process, patienceMs, type Release, start } from "../trial.ts";
 import type * as Member from "./member.ts";
 
 export const ids = ["a", "b", "c"];
-export const patienceMs = 60_000;
 /** Several election timeouts, in which a group that may go on would do so. */
 const waitMs = 8_000;
 const program = new URL("member.ts", import.meta.url);

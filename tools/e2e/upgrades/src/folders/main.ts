@@ -1,20 +1,9 @@
 // Each protocol's group is founded, loses folders, is restored, and continues the folders of the last release.
-import { only, say } from "../trial.ts";
+import { assertChecked, check } from "../trial.ts";
 import { Group } from "./group.ts";
 import type { Protocol } from "./member.ts";
 import { quickStart } from "./quick-start.ts";
 import { scenes } from "./scenes.ts";
-
-async function check(title: string, run: (label: string) => Promise<void>): Promise<void> {
-  if (!title.includes(only)) return;
-  try {
-    await run(title.replace(/\W+/g, "-"));
-    say(`ok    ${title}`);
-  } catch (error) {
-    say(`FAIL  ${title}: ${(error as Error).stack}`);
-    process.exitCode = 1;
-  }
-}
 
 async function checkProtocol(protocol: Protocol): Promise<void> {
   await check(`${protocol}: quick start`, (label) => quickStart(protocol, label));
@@ -27,3 +16,4 @@ async function checkProtocol(protocol: Protocol): Promise<void> {
 
 // The scenes mostly wait for timeouts.
 await Promise.all((["raft", "paxos", "zab"] as const).map(checkProtocol));
+assertChecked();

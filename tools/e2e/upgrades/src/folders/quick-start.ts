@@ -5,8 +5,7 @@ import { once } from "node:events";
 import { mkdirSync, openSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePortRange, until } from "@coterie/test-support";
-import { checkouts, env, folder } from "../trial.ts";
-import { patienceMs } from "./group.ts";
+import { checkouts, env, folder, patienceMs } from "../trial.ts";
 import type { Protocol } from "./member.ts";
 
 const factories: Record<Protocol, string> = { raft: "createRaft", paxos: "createPaxos", zab: "createZab" };

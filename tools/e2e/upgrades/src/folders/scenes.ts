@@ -1,24 +1,14 @@
 import assert from "node:assert/strict";
 import { adoptFolder } from "@coterie/host";
 import { freePort, until } from "@coterie/test-support";
-import type { Release } from "../trial.ts";
-import { type Group, ids, patienceMs } from "./group.ts";
+import { patienceMs, type Release } from "../trial.ts";
+import { type Group, ids } from "./group.ts";
 
 async function found(group: Group, release: Release): Promise<void> {
   await group.start(release);
   await group.ready();
   await group.write("a", 100);
   await group.check();
-}
-
-/** Under the last release, `c` gets an empty folder and catches up, but the operator does not call `addVoter`. */
-async function leaveUnconfirmed(group: Group): Promise<void> {
-  await group.empty("c");
-  await group.start("last", ["c"], { voters: [] });
-  await group.ready(["a", "b"]);
-  await group.write("a", 10);
-  await group.check();
-  await until(async () => (await group.node("c").call("status")).lostDiskSeenBy, patienceMs);
 }
 
 /** Checks that `a` stops, and that the others have none of its later writes. */
@@ -81,25 +71,20 @@ export const scenes: Record<string, (group: Group) => Promise<void>> = {
     await group.start("today", ["a", "b"]);
     await group.ready(["a", "b"]);
     await group.write("b", 100);
-    await group.start("today", ["c"]);
+    await group.start("last", ["c"]);
     await group.checkVotes();
   },
 
-  async "upgrade with a voter unconfirmed"(group) {
+  async "upgrade with one voter down and one emptied"(group) {
     await found(group, "last");
-    await leaveUnconfirmed(group);
     await group.kill();
-    await group.start("today", ids, { voters: [] });
-    await group.checkVotes();
-  },
-
-  async "upgrade with one down and one unconfirmed"(group) {
-    await found(group, "last");
-    await leaveUnconfirmed(group);
-    await group.kill();
+    await group.empty("c");
     await group.start("today", ["b", "c"]);
-    await group.checkWaiting(["b", "c"], /no answer from a\b/);
-    await group.start("today", ["a"]);
+    await Promise.all([
+      group.checkWaiting(["b"], /Timeout/),
+      group.checkWaiting(["c"], /no answer from a\b/),
+    ]);
+    await group.start("last", ["a"]);
     await group.checkVotes();
   },
 

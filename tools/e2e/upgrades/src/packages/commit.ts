@@ -1,24 +1,24 @@
-// Today's nodes finish the transactions that the last release has begun.
+// The nodes of each release finish the transactions that the other release has begun.
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { freePorts, until } from "@coterie/test-support";
-import { folder, type Process, say, start } from "../trial.ts";
+import { check, folder, type Process, start } from "../trial.ts";
 import type * as Nodes from "./commit-nodes.ts";
 
 const ids = ["a", "b", "c"] as const;
 const terminations = ["coordinator", "quorum", "skeen-synchronous", "paxos", "replicated"] as const;
 const key = "the first order";
 
-async function check(
+async function crashAndFinish(
   directory: string,
-  last: Process<typeof Nodes>,
-  today: Process<typeof Nodes>,
+  before: Process<typeof Nodes>,
+  after: Process<typeof Nodes>,
   termination: Nodes.Termination,
   at: "deciding" | "committing",
 ): Promise<void> {
   const ports = await freePorts(ids.length);
   const addresses = Object.fromEntries(ids.map((id, i) => [id, `tcp://127.0.0.1:${ports[i]}`]));
-  let on = last;
+  let on = before;
   const open = (id: string) => on.call("open", id, directory, addresses, termination);
   const ofStores = <T>(ask: (id: "b" | "c") => Promise<T>) => Promise.all([ask("b"), ask("c")]);
   const have = (name: string) => ofStores((id) => on.call("has", id, name));
@@ -36,7 +36,7 @@ async function check(
   await on.call("write", "interrupted");
   assert(await on.call("hasFailed", "a"));
   await Promise.all(ids.map((id) => on.call("crash", id)));
-  on = today;
+  on = after;
   await Promise.all([open("b"), open("c")]);
   if (termination === "coordinator") assert.deepEqual(await inDoubt(), [1, 1]);
   await open("a");
@@ -51,45 +51,18 @@ async function check(
   assert.deepEqual(await have("repeated"), [false, false]);
 }
 
-/** Most acceptors first start after the upgrade, so their folders are younger than the prepared transaction. */
-async function checkLateAcceptors(last: Process<typeof Nodes>, today: Process<typeof Nodes>): Promise<void> {
-  const all = [...ids, "d", "e", "f", "g"];
-  const ports = await freePorts(all.length);
-  const addresses = Object.fromEntries(all.map((id, i) => [id, `tcp://127.0.0.1:${ports[i]}`]));
-  const directory = join(folder, "paxos-late");
-  await using stack = new AsyncDisposableStack();
-  for (const id of all) for (const on of [last, today]) stack.defer(() => on.call("crash", id));
-  await Promise.all(ids.map((id) => last.call("open", id, directory, addresses, "paxos")));
-  const written = last.call("write", "interrupted");
-  for (const id of ["b", "c"])
-    await until(async () => (await last.call("metrics", id)).in_doubt === 1, 60_000);
-  await Promise.all([written, ...ids.map((id) => last.call("crash", id))]);
-  await Promise.all(all.map((id) => today.call("open", id, directory, addresses, "paxos")));
-  for (const id of ["b", "c"])
-    await until(async () => (await today.call("metrics", id)).in_doubt === 0, 60_000);
-  assert.equal(await today.call("write", "last"), "committed");
-  assert.equal(await today.call("has", "b", "interrupted"), await today.call("has", "c", "interrupted"));
-}
-
-async function report(title: string, checked: Promise<void>): Promise<void> {
-  try {
-    await checked;
-    say(`ok    ${title}`);
-  } catch (error) {
-    say(`FAIL  ${title}: ${(error as Error).message}`);
-    process.exitCode = 1;
-  }
-}
-
 export async function checkCommits(): Promise<void> {
   const program = new URL("commit-nodes.ts", import.meta.url);
   await using last = await start<typeof Nodes>("last", program, "commit");
   await using today = await start<typeof Nodes>("today", program, "commit");
-  for (const termination of terminations)
-    for (const at of ["deciding", "committing"] as const)
-      await report(
-        `commit with ${termination}, crash while ${at}`,
-        check(join(folder, `${termination}-${at}`), last, today, termination, at),
-      );
-  await report("commit with paxos, acceptors that start after the upgrade", checkLateAcceptors(last, today));
+  const directions = [
+    ["upgrade", last, today],
+    ["rollback", today, last],
+  ] as const;
+  for (const [direction, before, after] of directions)
+    for (const termination of terminations)
+      for (const at of ["deciding", "committing"] as const)
+        await check(`${direction} of commit with ${termination}, crash while ${at}`, (label) =>
+          crashAndFinish(join(folder, label), before, after, termination, at),
+        );
 }

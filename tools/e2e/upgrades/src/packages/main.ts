@@ -1,7 +1,7 @@
-// Today's release continues the folder of each package, and the last release then refuses it.
+// Today's release continues the folder of each package, and the last release continues it after a rollback.
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { assertRefused, folder, type Release, say, start } from "../trial.ts";
+import { assertChecked, check, folder, type Release, start } from "../trial.ts";
 import { checkCommits } from "./commit.ts";
 import type * as Program from "./program.ts";
 
@@ -9,7 +9,7 @@ const program = new URL("program.ts", import.meta.url);
 await using last = await start<typeof Program>("last", program, "packages");
 await using today = await start<typeof Program>("today", program, "packages");
 
-async function check(name: string): Promise<void> {
+async function checkFolder(name: string): Promise<void> {
   const directory = join(folder, name);
   const written: string[] = [];
   const continueWith = async (release: Release): Promise<void> => {
@@ -18,15 +18,9 @@ async function check(name: string): Promise<void> {
     written.push(...items);
   };
 
-  for (const release of ["last", "last", "today"] as const) await continueWith(release);
-  await assertRefused(directory, () => continueWith("last"));
-  await continueWith("today");
-  say(`ok    ${name}`);
+  for (const release of ["last", "last", "today", "last", "today"] as const) await continueWith(release);
 }
 
 await checkCommits();
-for (const name of await today.call("names"))
-  await check(name).catch((error: Error) => {
-    say(`FAIL  ${name}: ${error.message}`);
-    process.exitCode = 1;
-  });
+for (const name of await today.call("names")) await check(`folder of ${name}`, () => checkFolder(name));
+assertChecked();

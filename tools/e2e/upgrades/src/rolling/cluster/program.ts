@@ -13,14 +13,15 @@ import {
   runsOf,
 } from "@coterie/cluster";
 import type { Text } from "@coterie/crdt";
-import { serve } from "../serve.ts";
-import type { Release } from "../trial.ts";
+import { serve } from "../../serve.ts";
+import type { Release } from "../../trial.ts";
+import { exitOnFailure, type HealthReport, healthOf, logger } from "../health.ts";
 import { append, type Contents, type Entry, type Kind } from "./ledger.ts";
 
 export type Duty = "produce" | "work" | "edit";
 
 const wait = { timeoutMs: 60_000 };
-const pauseMs = 1_000;
+const pauseMs = 2_500;
 const loops: Promise<void>[] = [];
 let isLoading = true;
 let count = 0;
@@ -61,29 +62,23 @@ async function repeat(kind: Kind, call: (id: string) => Promise<unknown>): Promi
 }
 
 export async function open(options: ClusterOptions, port?: number): Promise<void> {
-  cluster = await openCluster({ ...options, logger: console });
-  cluster.host.failed.addEventListener("abort", () => cluster.host.failed.throwIfAborted());
+  cluster = await openCluster({ ...options, logger });
+  exitOnFailure(cluster.host);
   if (port) await serve(cluster, port);
-}
-
-/** Opens the cluster as a user would, and writes once. Resolves with the error's text, or undefined after a success. */
-export async function refusalOf(options: ClusterOptions, timeoutMs: number): Promise<string | undefined> {
-  try {
-    await using refused = await openCluster({
-      ...options,
-      logger: console,
-      signal: AbortSignal.timeout(timeoutMs),
-    });
-    await (await refused.store({ timeoutMs })).put("ids/refused", "refused", { timeoutMs });
-    return undefined;
-  } catch (error) {
-    return String(error);
-  }
+  await cluster.ready(wait);
 }
 
 export async function load(duties: readonly Duty[], ledger: string, release: Release): Promise<void> {
   record = (kind, event, id, idempotencyKey) =>
-    append(ledger, { release, kind, event, id, at: Date.now(), ...(idempotencyKey && { idempotencyKey }) });
+    append(ledger, {
+      release,
+      pid: process.pid,
+      kind,
+      event,
+      id,
+      at: Date.now(),
+      ...(idempotencyKey && { idempotencyKey }),
+    });
   if (duties.includes("edit")) {
     const documents = await cluster.documents(wait);
     const handle = await documents.open("list");
@@ -143,7 +138,7 @@ export async function close(): Promise<void> {
   await cluster.close(wait);
 }
 
-export const ready = (allVoters: boolean): Promise<void> => cluster.ready({ allVoters, ...wait });
+export const health = (): HealthReport => healthOf(cluster.host, cluster.metrics());
 export const status = (): ClusterStatus => cluster.status();
 export const finish = async (): Promise<number> => (await cluster.store()).put("finish", "", wait);
 export const synchronize = async (): Promise<void> => (await cluster.documents()).synchronize(wait);

@@ -1,6 +1,6 @@
 // The record of what the processes were told and what they did. They all append to one file, which gives the entries one order.
 import { appendFileSync, readFileSync } from "node:fs";
-import type { Release } from "../trial.ts";
+import type { Release } from "../../trial.ts";
 
 /** Work that leaves its id in the cluster's data. */
 export const storedKinds = ["store", "object", "document", "job", "workflow"] as const;
@@ -12,6 +12,7 @@ export type Contents = Record<(typeof storedKinds)[number], string[]>;
 
 export interface Entry {
   readonly release: Release;
+  readonly pid: number;
   readonly kind: Kind;
   readonly event: "acknowledged" | "attempted" | "done";
   /** The token of a lock, the second of a scheduled job, or else the id that the producer has chosen. */
@@ -21,7 +22,12 @@ export interface Entry {
   readonly at: number;
 }
 
-/** A handler that has ended this shortly before the kill may not have been acknowledged. */
+export interface Kill {
+  readonly pid: number;
+  readonly at: number;
+}
+
+/** A handler that has ended this shortly before the kill of its process may not have been acknowledged. */
 const interruptedMs = 2_000;
 
 export const append = (file: string, entry: Entry): void =>
@@ -78,28 +84,16 @@ function faultsOfKeys(entries: readonly Entry[]): string[] {
   return faults;
 }
 
-/** Once the cluster has finished its work, each handler must have run once. Only one that the kill has interrupted may run again. */
-export function faultsOfWork(entries: readonly Entry[]): string[] {
-  const [before, after] = [
-    entries.filter(({ release }) => release === "last"),
-    entries.filter(({ release }) => release === "today"),
-  ];
+/** Once the cluster has finished its work, each handler must have run once. Only one that a kill has interrupted may run again. */
+export function faultsOfWork(entries: readonly Entry[], kills: readonly Kill[]): string[] {
+  const isInterrupted = ({ pid, at }: Entry): boolean =>
+    kills.some((kill) => kill.pid === pid && at > kill.at - interruptedMs);
   const done = (kind: Kind): string[] => {
-    const again = idsOf(after, kind, "done");
-    const mayRepeat = ({ id, at, kind: its, event }: Entry): boolean =>
-      its === kind &&
-      event === "done" &&
-      at > before.at(-1)!.at - interruptedMs &&
-      kind !== "lock" &&
-      again.includes(id);
-    return [
-      ...idsOf(
-        before.filter((entry) => !mayRepeat(entry)),
-        kind,
-        "done",
-      ),
-      ...again,
-    ];
+    const runs = entries.filter((entry) => entry.kind === kind && entry.event === "done");
+    const isRepeated = (run: Entry): boolean => runs.findLast(({ id }) => id === run.id) !== run;
+    return runs
+      .filter((run) => kind === "lock" || !(isInterrupted(run) && isRepeated(run)))
+      .map(({ id }) => id);
   };
   const steps = idsOf(entries, "workflow", "acknowledged").flatMap((id) => [`${id} first`, `${id} task`]);
   const seconds = done("schedule").map(Number);
