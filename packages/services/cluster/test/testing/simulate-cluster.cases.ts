@@ -64,6 +64,13 @@ test("a simulation has virtual time and chance, and the code of a crashed node s
         return tasks;
       });
       const began = Date.now();
+      if (globalThis.Temporal) {
+        const there = Temporal.Instant.fromEpochMilliseconds(began).toZonedDateTimeISO("Asia/Tokyo");
+        t.is(Temporal.Now.instant().epochMilliseconds, began);
+        t.is(Temporal.Now.zonedDateTimeISO().epochMilliseconds, began);
+        for (const part of ["PlainDateTime", "PlainDate", "PlainTime"])
+          t.true(Temporal.Now[`p${part.slice(1)}ISO`]("Asia/Tokyo").equals(there[`to${part}`]()), part);
+      }
       await sleep(2_000);
       await new Promise((resolve) => AbortSignal.timeout(500).addEventListener("abort", resolve));
       seen.push(`${new Date().getUTCFullYear()} ${Date.now() - began} ${Math.random()} ${randomUUID()}`);

@@ -1,3 +1,4 @@
+/// <reference lib="esnext.temporal" />
 /**
  * Blocks ambient time and randomness while the events of a world run.
  *
@@ -81,12 +82,20 @@ function replace(target: object, key: string, value: unknown): Replacement {
   return { target, key, original: Object.getOwnPropertyDescriptor(target, key), value };
 }
 
+/** The functions of `Temporal.Now` that read the clock. Some builds of Node.js and some browsers lack Temporal. */
+function guardedTemporal(): Replacement[] {
+  if (!globalThis.Temporal) return [];
+  const names = ["instant", "zonedDateTimeISO", "plainDateTimeISO", "plainDateISO", "plainTimeISO"];
+  return names.map((name) => replace(Temporal.Now, name, thrower(`Temporal.Now.${name}`)));
+}
+
 function replacements(): Replacement[] {
   const timers = ["setTimeout", "setInterval", "setImmediate"].filter((name) => name in globalThis);
   const hrtime = Object.assign(thrower("process.hrtime"), { bigint: thrower("process.hrtime") });
   return [
     ...timers.map((name) => replace(globalThis, name, thrower(name))),
     replace(globalThis, "Date", guardedDate()),
+    ...guardedTemporal(),
     replace(performance, "now", thrower("performance.now")),
     ...(globalThis.process ? [replace(globalThis.process, "hrtime", hrtime)] : []),
     replace(Math, "random", thrower("Math.random")),

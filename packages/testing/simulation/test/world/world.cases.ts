@@ -32,6 +32,11 @@ test("ambient time and randomness throw inside a world and work outside", async 
   const uses: Record<string, () => unknown> = {
     "Date.now": () => Date.now(),
     "new Date()": () => new Date(),
+    ...Object.fromEntries(
+      Object.getOwnPropertyNames(globalThis.Temporal?.Now ?? {})
+        .filter((name) => name !== "timeZoneId")
+        .map((name) => [`Temporal.Now.${name}`, () => Temporal.Now[name]()]),
+    ),
     "performance.now": () => performance.now(),
     setTimeout: () => setTimeout(() => {}, 1),
     setInterval: () => setInterval(() => {}, 1),

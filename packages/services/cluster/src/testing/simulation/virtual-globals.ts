@@ -1,3 +1,4 @@
+/// <reference lib="esnext.temporal" />
 // biome-ignore-all lint/plugin: this file replaces the global time and randomness.
 import nodeCrypto from "node:crypto";
 import { syncBuiltinESMExports } from "node:module";
@@ -143,6 +144,23 @@ function virtualDate({ wall }: Virtual): DateConstructor {
   });
 }
 
+/** Some builds of Node.js lack Temporal. */
+function virtualTemporal({ wall }: Virtual): (readonly [object, Members])[] {
+  if (!globalThis.Temporal) return [];
+  const { Now, Instant } = Temporal;
+  const instant = (): Temporal.Instant => Instant.fromEpochMilliseconds(Math.floor(wall()));
+  const zoned = (zone: Temporal.TimeZoneLike = Now.timeZoneId()): Temporal.ZonedDateTime =>
+    instant().toZonedDateTimeISO(zone);
+  const members = {
+    instant,
+    zonedDateTimeISO: zoned,
+    plainDateTimeISO: (zone?: Temporal.TimeZoneLike) => zoned(zone).toPlainDateTime(),
+    plainDateISO: (zone?: Temporal.TimeZoneLike) => zoned(zone).toPlainDate(),
+    plainTimeISO: (zone?: Temporal.TimeZoneLike) => zoned(zone).toPlainTime(),
+  };
+  return [[Now, members]];
+}
+
 function virtualCrypto({ random }: Virtual): Members {
   const hex = (digits: number): string =>
     Array.from({ length: digits }, () => random.between(0, 15).toString(16)).join("");
@@ -177,7 +195,7 @@ const originalTimers: readonly (readonly [object, Members])[] = [
   [timerPromises, { ...timerPromises }],
 ];
 
-/** `Date`, timers and random numbers that follow the simulation. */
+/** `Date`, `Temporal.Now`, timers and random numbers that follow the simulation. */
 export function virtualGlobals(virtual: Virtual): Globals {
   const promised = promisedTimers(virtual);
   const callbacks = callbackTimers(virtual, promised);
@@ -190,6 +208,7 @@ export function virtualGlobals(virtual: Virtual): Globals {
   };
   const changes = [
     [globalThis, { ...callbacks, Date: virtualDate(virtual), queueMicrotask: real.queueMicrotask }],
+    ...virtualTemporal(virtual),
     [process, { nextTick: real.nextTick }],
     [timers, callbacks],
     [timerPromises, promised],
