@@ -43,6 +43,22 @@ export function outboxLimits(options: OutboxOptions): OutboxLimits {
   return limits;
 }
 
+/** Whether a record of this length is never sent. The simulated transport has the same rule. */
+export function isOversized(bytes: number, limits: OutboxLimits): boolean {
+  return bytes > limits.recordBytesMax;
+}
+
+/** Counts such a record, and tells its sender why it was dropped. */
+export function dropOversized(
+  bytes: number,
+  limits: OutboxLimits,
+  counters: Pick<Counters, "droppedOversized">,
+  options: SendOptions | undefined,
+): void {
+  counters.droppedOversized++;
+  options?.watcher?.tooLarge?.(bytes, limits.recordBytesMax);
+}
+
 /** A field sent without a copy counts only a quarter of its length, because a part is cheaper than a message. */
 const lentFrameFactor = 4;
 
@@ -176,10 +192,9 @@ export class Outbox {
     }
     let length = writer.length - position - 4;
     const payload = length + writer.lentBytes - lentBytesBefore;
-    if (payload > limits.recordBytesMax) {
+    if (isOversized(payload, limits)) {
       writer.rewind(before);
-      counters.droppedOversized++;
-      options?.watcher?.tooLarge?.(payload, limits.recordBytesMax);
+      dropOversized(payload, limits, counters, options);
       return false;
     }
     if (reserve !== undefined && recordHeaderBytes + payload > reserve) {

@@ -1,3 +1,4 @@
+import { outboxLimits } from "@coterie/transport/internal";
 import type { Delay } from "../time/chance.ts";
 
 /** How a network treats messages. Probabilities are per message, from 0 to 1. */
@@ -26,5 +27,5 @@ export const calmNetwork: NetworkModel = {
   duplicate: 0,
   reorder: 0,
   bytesPerMs: 0,
-  linkBytesMax: 8 << 20,
+  linkBytesMax: outboxLimits({}).outboxBytesMax,
 };

@@ -13,6 +13,7 @@ import {
   type Wait,
 } from "@coterie/ports";
 import { ChannelInUseError, InvalidNodeIdError, NobodyAnsweredError } from "@coterie/transport";
+import { dropOversized, isOversized, type OutboxLimits } from "@coterie/transport/internal";
 import type { WarningCode } from "../errors.ts";
 import type { Machine } from "../machine.ts";
 import type { Timeline } from "../time/timeline.ts";
@@ -22,6 +23,7 @@ import type { Lane, Network } from "./network.ts";
 export interface TransportParts {
   readonly timeline: Timeline;
   readonly network: Network;
+  readonly limits: OutboxLimits;
   /** Undefined if the world has no machine of this name. */
   machine(id: NodeId): Machine | undefined;
   /** Whether the world gives hints. */
@@ -36,6 +38,7 @@ const noCounts = {
   recordsReceived: 0,
   droppedUnknownPeer: 0,
   droppedOutboxFull: 0,
+  droppedOversized: 0,
   droppedNoReceiver: 0,
   droppedMalformed: 0,
 };
@@ -45,8 +48,6 @@ const scheme = "sim://";
 /** How long to wait before asking again which node listens at an address. The question or its answer may have been lost. */
 const askEveryMs = 500;
 
-/** The default `recordBytesMax` of the real transport. */
-const recordBytesMax = 16 * 1024 * 1024;
 /**
  * After this many refused messages within one event, `drained` lets time pass even if the outbox has room. A loop that repeats a
  * message which can never be sent would otherwise freeze the world.
@@ -205,13 +206,13 @@ export class SimulatedTransport implements Transport {
       return false;
     }
     const bytes = this.#encode(channel.codec, message);
-    const { describe, network } = this.#parts;
+    const { describe, network, limits } = this.#parts;
+    if (isOversized(bytes.length, limits)) {
+      dropOversized(bytes.length, limits, this.counts, options);
+      return false;
+    }
     const text = describe && (() => describe(channel.name, message));
     const { name } = channel;
-    if (bytes.length > recordBytesMax)
-      this.#machine.host?.warn(
-        `a message on the channel "${name}" exceeds 16 MiB. The simulator delivers it, but real sockets drop it unless you raise recordBytesMax`,
-      );
     const from = this.id;
     const fate =
       to === from

@@ -1,4 +1,5 @@
 import type { NodeId } from "@coterie/ports";
+import { type OutboxLimits, outboxLimits } from "@coterie/transport/internal";
 import type { StateFilesModel } from "../disk/state-disk.ts";
 import { WorldOptionsError } from "../errors.ts";
 
@@ -11,6 +12,8 @@ export interface MachineModel {
   readonly stateFiles?: StateFilesModel | undefined;
   /** The size of each disk. Default: 1 TiB. */
   readonly diskBytes?: number | undefined;
+  /** The maximum length of a message, like the transport's option. Longer ones are dropped. Default: 16 MiB. */
+  readonly recordBytesMax?: number | undefined;
   /** Whether hosts have `health`, with which nodes verify and repair their stored data. Default: false. */
   readonly health?: boolean | undefined;
   /** What the wall clocks show when the world begins, in milliseconds since 1970. Default: the start of 2020. */
@@ -20,6 +23,15 @@ export interface MachineModel {
    * nodes, except those that were crashed before they first ran.
    */
   readonly peers?: ((id: NodeId, nodes: readonly NodeId[]) => readonly NodeId[]) | undefined;
+}
+
+/** The limits of each machine's transport. Throws `WorldOptionsError`. */
+export function limitsOf({ recordBytesMax }: MachineModel): OutboxLimits {
+  try {
+    return outboxLimits(recordBytesMax === undefined ? {} : { recordBytesMax });
+  } catch (cause) {
+    throw new WorldOptionsError(`In machines, ${(cause as Error).message}.`);
+  }
 }
 
 /** Throws `WorldOptionsError`. */

@@ -12,7 +12,7 @@ import { hashText } from "../time/digest.ts";
 import { orderGapMs, Timeline } from "../time/timeline.ts";
 import { type HostParts, SimulatedHost } from "./host.ts";
 import { Loop } from "./loop.ts";
-import { checkMachineModel, type MachineModel } from "./machine-model.ts";
+import { checkMachineModel, limitsOf, type MachineModel } from "./machine-model.ts";
 import { CrashPoints } from "./points.ts";
 import { describerOf, Trace } from "./trace.ts";
 import { type SimulatedWarning, Warnings } from "./warnings.ts";
@@ -105,6 +105,7 @@ export class World<Node> {
       new Hints(this.#timeline, this.network, this.random.fork("hints"), this.#machines, options.hints);
     this.#parts = {
       model,
+      limits: limitsOf(model),
       hasHints: this.#hints !== undefined,
       timeline: this.#timeline,
       network: this.network,

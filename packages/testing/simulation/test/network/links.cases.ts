@@ -1,5 +1,5 @@
 import type { Host } from "@coterie/host";
-import { bytesCodec, type SendOptions } from "@coterie/transport";
+import { bytesCodec, createRpc, type SendOptions } from "@coterie/transport";
 import test, { type ExecutionContext } from "ava";
 import { calmNetwork, type NetworkModel, simulatedAddress, World } from "../../src/index.ts";
 
@@ -161,12 +161,29 @@ test("discover finds a node that is far away", async (t) => {
   t.is(await world.call("n1", () => world.host("n1")!.transport.discover(simulatedAddress("n2"))), "n2");
 });
 
-test("a message that real sockets would drop arrives with a warning", async (t) => {
-  const { world, time } = await senders({});
-  await time("one", 2 ** 24 - 100);
-  t.is(world.warnings.length, 0);
-  await time("one", 2 ** 24 + 1);
-  t.regex(world.warnings[0]!.text, /"one" exceeds 16 MiB/);
+test("a message above 16 MiB is dropped and counted, also on its way to the sender itself", async (t) => {
+  const { world, send } = await senders({});
+  t.true(await send("one", 2 ** 24 - 100));
+  t.deepEqual([await send("one", 2 ** 24 + 1), await send("bulk", 2 ** 24 + 1, "n1")], [false, false]);
+  t.like(world.host("n1")!.transport.metrics(), { recordsSent: 1, droppedOversized: 2 });
+});
+
+test("a call whose request or answer exceeds recordBytesMax fails as on real sockets", async (t) => {
+  const method = { name: "resize", request: bytesCodec, response: bytesCodec };
+  const start = (host: Host) => {
+    const rpc = createRpc(host);
+    rpc.serve(method, ([hundreds]) => new Uint8Array(100 * hundreds!));
+    return rpc;
+  };
+  const world = new World({ seed: 1, nodes: 2, start, machines: { recordBytesMax: 1_000 } });
+  const call = (request: Uint8Array) => world.call("n1", (rpc) => rpc.call("n2", method, request));
+  t.is((await call(Uint8Array.of(9))).length, 900);
+  const message = /too large, with \d+ bytes of at most 1000/;
+  await t.throwsAsync(call(Uint8Array.of(10)), { message });
+  await t.throwsAsync(call(new Uint8Array(1_000)), { message });
+  t.throws(() => new World({ seed: 1, nodes: 1, start, machines: { recordBytesMax: 0 } }), {
+    name: "WorldOptionsError",
+  });
 });
 
 test("a loop that repeats a refused message after drained lets time pass", async (t) => {
