@@ -3,7 +3,8 @@ import { identityHash } from "./format.ts";
 import { GroupCommitter } from "./group-commit/committer.ts";
 import { type JournalOptions, journalSettings } from "./options.ts";
 import type { NewRecord } from "./record-parts.ts";
-import { recover } from "./recovery/recovery.ts";
+import { recover, removeSegments } from "./recovery/recovery.ts";
+import { trimmedSegments } from "./recovery/trimmed.ts";
 import { demandExtent, ExtentFile, readExtent } from "./segments/extent.ts";
 import type { Excerpt, RecordPlace } from "./segments/read.ts";
 import { createSegment, findSegments, plannedBytes, type Segment } from "./segments/segment.ts";
@@ -85,7 +86,8 @@ export async function openJournal(disk: Disk, options: JournalOptions): Promise<
   const settings = journalSettings(options);
   const { folder, identity, segmentBytes, replay, replayReuses } = settings;
   return openAsOnlyWriter(disk, folder, async (closed) => {
-    const found = await findSegments(disk, folder, identity);
+    const trimmed = await trimmedSegments(disk, folder, identity);
+    const found = await findSegments(disk, folder, identity, trimmed);
     const hash = identityHash(identity);
     const known = settings.extent === "check" ? await readExtent(disk, folder, hash) : undefined;
     if (known && found.length === 0) demandExtent(folder, known, [], 0);
@@ -95,6 +97,7 @@ export async function openJournal(disk: Disk, options: JournalOptions): Promise<
     const tail = await recover(disk, segments, hash, replay, replayReuses, (end) => {
       if (known) demandExtent(folder, known, segments, end);
     });
+    await removeSegments(disk, trimmed);
     const reach = { start: first.base, end: tail.segment.base + tail.offset };
     const extent = settings.extent === "none" ? undefined : new ExtentFile(disk, folder, hash, reach);
     await extent?.store();

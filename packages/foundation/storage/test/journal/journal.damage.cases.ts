@@ -1,8 +1,8 @@
 import { setImmediate } from "node:timers/promises";
 import test from "ava";
-import type { JournalCorruptError } from "../../src/index.ts";
+import { type JournalCorruptError, peekJournal } from "../../src/index.ts";
 import { CrashDisk, chance } from "../support/crash-disk.ts";
-import { openNumbered, record } from "../support/records.ts";
+import { numberOf, openNumbered, record } from "../support/records.ts";
 
 type Files = Map<string, Uint8Array>;
 
@@ -209,3 +209,44 @@ for (const ending of ["a pause", "closing"])
     const damaged = changed(disk.files(), first, (bytes) => void bytes.fill(0xff, 4180, 4181));
     t.like(await outcome(damaged), { code: "JOURNAL_CORRUPT" });
   });
+
+/** The files of a journal early on, and after a trim up to the record `kept`, when it is closed. */
+async function twoCopies(kept: number): Promise<readonly [Files, Files]> {
+  const disk = new CrashDisk(chance(1));
+  const { journal } = await openNumbered(disk);
+  const positions = [await journal.append([record(0, 1_500)])];
+  const early = new Map([...disk.files()].map(([path, bytes]) => [path, bytes.slice()]));
+  for (let i = 1; i < 12; i++) positions.push(await journal.append([record(i, 1_500)]));
+  await journal.trim(positions[kept]!);
+  await journal[Symbol.asyncDispose]();
+  return [early, disk.files()];
+}
+
+test("a copy that is written over an earlier one opens without the segments that were trimmed since", async (t) => {
+  // The earlier copy's segment is followed by the next one, or by a gap.
+  for (const kept of [2, 8]) {
+    const [early, late] = await twoCopies(kept);
+    const expected = Array.from({ length: 12 - kept }, (_, i) => kept + i);
+    for (const extent of ["check", "reset"] as const) {
+      const disk = new CrashDisk(chance(1), {}, new Map([...early, ...late]));
+      const peeked: number[] = [];
+      await peekJournal(disk, { folder: "journal", replay: (bytes) => void peeked.push(numberOf(bytes)) });
+      const { journal, numbers } = await openNumbered(disk, { extent });
+      await journal[Symbol.asyncDispose]();
+      t.deepEqual([peeked, numbers, disk.files().has(first)], [expected, expected, false]);
+    }
+  }
+});
+
+test("old segments are no leftovers unless the others cover the extent, and then nothing is removed", async (t) => {
+  const [early, late] = await twoCopies(8);
+  const [start, end] = [...late.keys()].filter((path) => path.endsWith(".journal")).sort();
+  const lastRecords = (files: Files): Files => changed(files, end!, (bytes) => bytes.fill(0, headerBytes));
+  const without = (path: string) => (files: Files) => new Map([...files].filter(([one]) => one !== path));
+  for (const damage of [without(start!), without(end!), without("journal/extent"), lastRecords])
+    for (const extent of ["check", "reset"] as const) {
+      const disk = new CrashDisk(chance(1), {}, damage(new Map([...early, ...late])));
+      await t.throwsAsync(openNumbered(disk, { extent }), { code: "JOURNAL_CORRUPT" });
+      t.true(disk.files().has(first));
+    }
+});

@@ -4,6 +4,7 @@ import { identityHash, segmentHeaderBytes } from "../format.ts";
 import type { JournalOptions } from "../options.ts";
 import { inspectSegment, type Segment, segmentPaths } from "../segments/segment.ts";
 import { readBytes, scanRun } from "./scan.ts";
+import { trimmedSegments } from "./trimmed.ts";
 
 interface PeekOptions extends Pick<JournalOptions, "folder" | "identity" | "replay"> {
   /** Called if the journal's writer may have caused a gap in the records. Without this call, only the latest can be missing. */
@@ -22,7 +23,9 @@ export async function peekJournal(
   const hash = identityHash(identity);
   let buffer: Uint8Array | undefined;
   let before: { readonly segment: Segment; readonly end: number } | undefined;
+  const trimmed = await trimmedSegments(disk, folder, identity);
   for (const path of segmentPaths(folder, await disk.list(folder))) {
+    if (trimmed.includes(path)) continue;
     buffer ??= new Uint8Array(readBytes);
     try {
       const segment = await inspectSegment(disk, path, identity);

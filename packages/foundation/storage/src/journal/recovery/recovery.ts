@@ -68,7 +68,8 @@ export async function recover(
   const dataEnd = await judge(disk, segment, run.end, segment, run.end, identity);
   found(segment.base + run.end);
   await secure(disk, segment, run, dataEnd);
-  await removeAll(disk, behind.reverse());
+  // These segments are empty, or contain only a part of a torn write.
+  await removeSegments(disk, behind.map(({ path }) => path).reverse());
   used.push({ ...segment, end: segment.base + run.end });
   return { segment, offset: run.end, marked: run.marked, used };
 }
@@ -146,9 +147,8 @@ async function secure(disk: Disk, segment: Segment, run: Run, dataEnd: number): 
   if (proven < dataEnd) await file.sync();
 }
 
-/** Removes segments that are empty, or contain only a part of a torn write. */
-async function removeAll(disk: Disk, segments: readonly Segment[]): Promise<void> {
-  for (const { path } of segments) {
+export async function removeSegments(disk: Disk, paths: readonly string[]): Promise<void> {
+  for (const path of paths) {
     await disk.remove(path);
     // One at a time, because a gap between segments would look like a lost segment.
     await disk.syncFolder(parentOf(path));

@@ -2,6 +2,7 @@ import type { Disk } from "@coterie/ports";
 import { isDamage } from "../../errors.ts";
 import { inside } from "../../path.ts";
 import { frameBytes, identityHash, kindMark, readRecord, recordHeaderBytes } from "../format.ts";
+import { trimmedSegments } from "./trimmed.ts";
 
 /**
  * Returns all intact records in the files of a damaged journal, oldest first. Any records between them may be missing. The
@@ -10,8 +11,9 @@ import { frameBytes, identityHash, kindMark, readRecord, recordHeaderBytes } fro
 export async function salvageRecords(disk: Disk, folder: string, identity: string): Promise<Uint8Array[]> {
   const records: Uint8Array[] = [];
   const seed = identityHash(identity);
+  const trimmed = await trimmedSegments(disk, folder, identity).catch((): string[] => []);
   for (const name of await disk.list(folder)) {
-    if (!/^\d+\.journal$/.test(name)) continue;
+    if (!/^\d+\.journal$/.test(name) || trimmed.includes(inside(folder, name))) continue;
     // The header may be damaged, but the name holds the position too.
     const base = Number.parseInt(name, 10);
     await using file = await disk.open(inside(folder, name));

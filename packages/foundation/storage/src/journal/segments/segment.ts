@@ -101,15 +101,24 @@ export async function writeZeros(file: DiskFile, bytes: number): Promise<void> {
   for (let at = 0; at < bytes; at += zeros.length) await file.write(at, [zeros.subarray(0, bytes - at)]);
 }
 
-/** Returns the journal's segments, oldest first, and removes an incomplete one. Sparse segments get the space of the reserve. */
-export async function findSegments(disk: Disk, folder: string, identity: string): Promise<Segment[]> {
+/**
+ * Returns the journal's segments, oldest first, without the `trimmed` ones. Removes an incomplete segment. Sparse segments get the
+ * space of the reserve.
+ */
+export async function findSegments(
+  disk: Disk,
+  folder: string,
+  identity: string,
+  trimmed: readonly string[],
+): Promise<Segment[]> {
   await disk.createFolder(folder);
   const names = await disk.list(folder);
   if (names.includes(draftName)) await disk.remove(inside(folder, draftName));
   // A segment that was created just before the last crash may not have a durable name yet.
   await disk.syncFolder(folder);
   const segments: Segment[] = [];
-  for (const path of segmentPaths(folder, names)) segments.push(await inspectSegment(disk, path, identity));
+  for (const path of segmentPaths(folder, names))
+    if (!trimmed.includes(path)) segments.push(await inspectSegment(disk, path, identity));
   for (const [i, segment] of segments.entries()) {
     const before = segments[i - 1];
     if (before && endOf(before) !== segment.base)
