@@ -36,9 +36,10 @@ import { ClusterGuard, type ClusterGuardParts } from "./cluster-guard.ts";
 import { HostOptionError, OutdatedFolderError } from "./errors.ts";
 import { type Claim, claim, demandOwner } from "./folder.ts";
 import { gcCredit } from "./gc-credit.ts";
+import { leftoversFolder } from "./leftovers.ts";
 import { RememberedAddresses, watchPeers } from "./remembered-addresses.ts";
 import { withReserve } from "./reserve.ts";
-import { birthsIn, closeStamp } from "./stamp.ts";
+import { birthsIn, closeStamp, listFilesIn } from "./stamp.ts";
 import { measureSyncs } from "./sync-times.ts";
 import { takeFolder } from "./take-folder.ts";
 import { WriteFence } from "./write-fence.ts";
@@ -183,7 +184,13 @@ async function openHost(options: HostOptions, log: Log): Promise<HostHandle> {
       warn(
         `Node ${id} cannot tell ${directory} from a copy of it, because the file system reports no creation times. After restoring a backup, call adoptFolder on all folders of the cluster, or empty the restored one.`,
       );
+    if (folder.leftovers > 0)
+      warn(
+        `${directory} was copied over an earlier copy. Node ${id} has moved the files that only the earlier one had to its folder "${leftoversFolder}", which you can delete.`,
+      );
     const release = async (): Promise<void> => {
+      // After a failure, another process may have written to the folder.
+      if (!host?.failed.aborted) listFilesIn(directory, folder.stamp);
       // If this fails, the stamp stays valid, as after a crash.
       await closeStamp(unfenced, folder.stamp).catch(() => {});
       await lock[Symbol.asyncDispose]();

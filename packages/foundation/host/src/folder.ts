@@ -12,7 +12,15 @@ import {
 import { demandKnownFormat } from "./data-format.ts";
 import { ForeignFolderError, HostOptionError, WornFolderError } from "./errors.ts";
 import { isUnstampedCopy, type UnstampedOwner, wasAdoptedUnstamped } from "./legacy/unstamped-folder.ts";
-import { type BirthOf, birthsIn, contradicts, nextStamp, removeOtherStamps, type Stamp } from "./stamp.ts";
+import {
+  type BirthOf,
+  birthsIn,
+  contradicts,
+  nextStamp,
+  removeOtherStamps,
+  type Stamp,
+  tidyCopy,
+} from "./stamp.ts";
 import { takeFolder } from "./take-folder.ts";
 
 /** Which node the folder belongs to, and how often it has started. A stored record may lack each optional member. */
@@ -60,6 +68,8 @@ export interface Claim {
   /** Whether `adoptFolder` has led to `restoredAt`. */
   readonly isAdopted: boolean;
   readonly stamp: Stamp;
+  /** How many files of an earlier copy were set aside. */
+  readonly leftovers: number;
   /** Whether this start is the first to find that the file system has no creation times. */
   readonly isNewlyUntimed: boolean;
   readonly lineage: ClusterIdentity;
@@ -127,6 +137,7 @@ export async function claim(
   const use = reopening(file, () => open(disk, repaired));
   const found = valid(file.value);
   refuseForeign(directory, found, claimant);
+  const leftovers = await tidyCopy(disk, directory, found?.stamp);
   const stamp = await nextStamp(disk, found?.stamp, birthOf);
   const isCopy = found !== undefined && (await isCopied(disk, found, birthOf));
   const moved = isCopy || found?.adopted === true;
@@ -150,6 +161,7 @@ export async function claim(
     restoredAt,
     isAdopted,
     stamp,
+    leftovers,
     isNewlyUntimed:
       stamp.born === undefined && (found?.stamp === undefined || found.stamp.born !== undefined),
     lineage,
@@ -213,6 +225,7 @@ export async function adoptFolder(
   // A script that adopts all folders may have failed halfway, and run again.
   const newName = cluster === former ? undefined : cluster;
   const birthOf = birthsIn(directory);
+  await tidyCopy(disk, directory, found.stamp);
   const stamp = await nextStamp(disk, found.stamp, birthOf);
   let lineage = identityOfAdoption(known, newName);
   if (newName === undefined && found.adopted) lineage = known;

@@ -2,10 +2,11 @@ import { chmodSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Disk } from "@coterie/ports";
+import { listFiles, setLeftoversAside } from "./leftovers.ts";
 
 /**
- * The empty file `host/stamp-N`, by which a node recognizes a copy of its folder: no tool can copy a creation time. Each start
- * and each close gives the file a new name, so a backup that is written over the folder has to create its stamp again.
+ * The file `host/stamp-N`, by which a node recognizes a copy of its folder: a copy has another creation time. Each start and each
+ * close gives the file a new name, so a backup that is written over the folder has to create its stamp again.
  */
 export interface Stamp {
   readonly number: number;
@@ -35,9 +36,13 @@ export async function nextStamp(disk: Disk, last: Stamp | undefined, birthOf: Bi
   // An interrupted start may have left this file, possibly under another owner.
   await disk.remove(pathOf(number));
   await using file = await disk.open(pathOf(number), { create: true });
+  const born = await birthOf(pathOf(number));
+  // On macOS and FreeBSD, a copy that keeps file times is created at the original's modification time. So that time must be later.
+  // The first call of `birthOf` has waited until file times have advanced. A hole needs no space on a full disk.
+  if (born !== undefined) await file.truncate(1);
   await file.sync();
   await disk.syncFolder("host");
-  return { number, born: await birthOf(pathOf(number)) };
+  return { number, born };
 }
 
 /** Whether the files show that this is not the folder in which `last` was created, or that it has gone back to that time. */
@@ -60,6 +65,19 @@ export async function removeOtherStamps(disk: Disk, kept: Stamp): Promise<void> 
 /** Call this after the node's last write. A rename keeps the creation time, and either name is valid after a crash. */
 export function closeStamp(disk: Disk, { number }: Stamp): Promise<void> {
   return disk.rename(pathOf(number), `${pathOf(number)}-closed`);
+}
+
+/** Call this before `closeStamp`. Without the list, a copy of the folder only keeps its leftovers. */
+export function listFilesIn(directory: string, { number }: Stamp): void {
+  try {
+    listFiles(directory, pathOf(number));
+  } catch {}
+}
+
+/** If a copy of a closed folder was written over another one, sets the other one's files aside. Returns how many there were. */
+export async function tidyCopy(disk: Disk, directory: string, last: Stamp | undefined): Promise<number> {
+  if (last === undefined || (await stampsOn(disk)).length < 2) return 0;
+  return setLeftoversAside(directory, `${pathOf(last.number)}-closed`);
 }
 
 /** Reads creation times. The first call tests the file system, and must name a file that this process has created. */

@@ -174,3 +174,62 @@ test("without creation times, a folder counts as the original, and that is repor
     t.true((await claimOn(disk)).moved, left);
   }
 });
+
+onFiles(
+  "a stamp is modified after its creation, so a copy on macOS gets another creation time",
+  async (t) => {
+    const [node] = foldersOf(t);
+    await start(node, () => {
+      const { mtimeNs, birthtimeNs } = statSync(join(node, "host/stamp-1"), { bigint: true });
+      t.true(mtimeNs > birthtimeNs);
+    });
+  },
+);
+
+/** Copies a node while it runs, and again after it has closed. In between, the node replaces some files. */
+async function copyTwice(t): Promise<{ node: string; early: string; moved: string }> {
+  const [node, early, moved] = foldersOf(t);
+  const write = (path: string, text: string): void => writeFileSync(join(node, "state", path), text);
+  await start(node, () => {
+    mkdirSync(join(node, "state"));
+    write("extent", "1");
+    write("db-wal", "old");
+    copy(node, early);
+    rmSync(join(node, "state/db-wal"));
+    write("extent", "2");
+    write("db", "new");
+  });
+  copy(early, moved);
+  copy(node, moved);
+  return { node, early, moved };
+}
+
+const stateIn = (directory: string): string[] => readdirSync(join(directory, "state")).sort();
+
+onFiles("a copy in two passes sets aside the files that the node has deleted in between", async (t) => {
+  for (const first of [start, adoptFolder]) {
+    const { moved } = await copyTwice(t);
+    mkdirSync(join(moved, "notes"));
+    for (const path of ["notes/old", "old", "state/later"]) writeFileSync(join(moved, path), "");
+    for (const path of ["notes/old", "old"]) utimesSync(join(moved, path), 1, 1);
+    utimesSync(join(moved, "state/later"), 2e9, 2e9);
+    await first(moved);
+    t.deepEqual(stateIn(moved), ["db", "extent", "later"]);
+    t.deepEqual(readdirSync(join(moved, "leftovers"), { recursive: true }), ["state", "state/db-wal"]);
+  }
+});
+
+onFiles("no file is set aside without a second stamp, or unless the last copy is whole", async (t) => {
+  const changes = {
+    "one stamp": ({ moved }) => rmSync(join(moved, "host/stamp-1")),
+    "a missing file": ({ moved }) => rmSync(join(moved, "state/db")),
+    "the early copy comes last": ({ early, moved }) => copy(early, moved),
+    "no list, as from 2.0.0": ({ moved }) => writeFileSync(join(moved, "host/stamp-1-closed"), ""),
+  };
+  for (const [name, change] of Object.entries(changes)) {
+    const folders = await copyTwice(t);
+    change(folders);
+    await start(folders.moved);
+    t.true(stateIn(folders.moved).includes("db-wal"), name);
+  }
+});
