@@ -1,6 +1,7 @@
 export { firstEntryHeadBytes, weightOf } from "./core/bootstrap.ts";
 export { anyFolder } from "./core/members.ts";
 export { FirstEntry } from "./gen/log.ts";
+export type { HostContact } from "./groups/failure-detector.ts";
 export { GroupDisk } from "./groups/group-disk.ts";
 export { type GroupMember, type Groups, type GroupsParts, openGroups } from "./groups/groups.ts";
 export { groupsDescription } from "./groups/groups-metrics.ts";

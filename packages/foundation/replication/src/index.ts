@@ -26,6 +26,7 @@ export {
   HardState,
   Heartbeat,
   HeartbeatResponse,
+  IdleTime,
   Introduction,
   Proposal,
   ProposeRequest,

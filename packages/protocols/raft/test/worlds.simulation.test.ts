@@ -30,6 +30,7 @@ import "./groups/founders.simulation.cases.ts";
 import "./groups/spreading.simulation.cases.ts";
 import "./folders/all-founders.simulation.cases.ts";
 import "./node/monitoring.simulation.cases.ts";
+import "./node/log-time.simulation.cases.ts";
 import "./node/while-leader.simulation.cases.ts";
 import "./node/read-log.simulation.cases.ts";
 import { testFolderWorlds } from "@coterie/consensus-suites/test/folder-worlds";

@@ -2,6 +2,7 @@ import type { Member } from "@coterie/log-engine";
 import type { NodeId } from "@coterie/ports";
 import type { Invariant } from "@coterie/simulation";
 import { Commitments } from "./commitments.ts";
+import { logTimeIsLed } from "./log-time.ts";
 import { mayElect, splitOf } from "./quorums.ts";
 import { type Identify, type Inspectable, type Sight, type Trail, type View, Watch } from "./watch.ts";
 
@@ -21,6 +22,7 @@ export function leaderInvariants(identify?: Identify): readonly Invariant<Inspec
   const histories = new Map<string, Commitments>();
   let commitments: Commitments;
   let view: View;
+  const isLed = logTimeIsLed(watch);
   const rule = (name: string, broken: Rule): Invariant<Inspectable> => ({ name, check: () => broken(view) });
   return [
     {
@@ -57,6 +59,10 @@ export function leaderInvariants(identify?: Identify): readonly Invariant<Inspec
     rule("state machine safety: no two members commit different entries at the same index", (it) =>
       commitments.agree(it),
     ),
+    {
+      name: "log time counts only the time for which there was a leader",
+      check: (_node, _id, _except, nowMs) => (nowMs === undefined ? undefined : isLed(view, nowMs)),
+    },
   ];
 }
 

@@ -18,6 +18,7 @@ export interface Sight {
   readonly folder: Folder & { readonly isCopy?: boolean };
   readonly history: string;
   readonly role: LeaderInspection["role"];
+  readonly isQuiet: boolean;
   readonly term: number;
   readonly vote: NodeId | null;
   readonly hardStateIsDurable: boolean;
@@ -118,6 +119,7 @@ export class Watch {
       folder: { ...is.folder },
       history,
       role: is.role,
+      isQuiet: is.isQuiet === true,
       term: is.term,
       vote: is.vote,
       hardStateIsDurable: is.hardStateIsDurable,

@@ -58,9 +58,14 @@ export interface Invariant<Node> {
   readonly name: string;
   /**
    * Called after each event of a node. Returns what is wrong, or undefined. It must be fast, so check only what has changed.
-   * `except` counts one of the suite's `exceptions`.
+   * `except` counts one of the suite's `exceptions`. `nowMs` is the world's time.
    */
-  readonly check: (node: Node, id: NodeId, except?: (name: string) => void) => string | undefined;
+  readonly check: (
+    node: Node,
+    id: NodeId,
+    except?: (name: string) => void,
+    nowMs?: number,
+  ) => string | undefined;
 }
 
 /** How nodes join and leave. Each function is called on another member, and is repeated until it succeeds. */

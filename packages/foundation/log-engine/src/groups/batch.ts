@@ -14,15 +14,20 @@ export interface Batch<Message> {
   start?: number;
   /** Sent with heartbeats while the sender counts the receiver as alive. */
   hears?: true;
+  /** The sender's monotonic clock, by which quiet followers count log time. Sent with urgent messages. */
+  sentAt?: number;
 }
 
 /*
  * Batches are encoded like the protocol's own messages. In protobuf:
  *
- *   message Batch { uint64 epoch = 1; repeated GroupMessage messages = 2; bool beat = 3; uint32 start = 4; bool hears = 5; }
+ *   message Batch {
+ *     uint64 epoch = 1; repeated GroupMessage messages = 2; bool beat = 3; uint32 start = 4; bool hears = 5;
+ *     optional double sent_at = 6;
+ *   }
  *   message GroupMessage { string group = 1; Message message = 2; }
  */
-const [first, second, third, fourth, fifth, firstText] = [0x08, 0x12, 0x18, 0x20, 0x28, 0x0a];
+const [first, second, third, fourth, fifth, sixth, firstText] = [0x08, 0x12, 0x18, 0x20, 0x28, 0x31, 0x0a];
 
 export function batchesOf<Message>(messages: Codec<Message>): Codec<Batch<Message>> {
   return {
@@ -37,6 +42,7 @@ export function batchesOf<Message>(messages: Codec<Message>): Codec<Batch<Messag
       if (batch.beat) writer.uint32(third).bool(true);
       if (batch.start) writer.uint32(fourth).uint32(batch.start);
       if (batch.hears) writer.uint32(fifth).bool(true);
+      if (batch.sentAt !== undefined) writer.uint32(sixth).double(batch.sentAt);
       return writer;
     },
     decode(input, length) {
@@ -46,6 +52,7 @@ export function batchesOf<Message>(messages: Codec<Message>): Codec<Batch<Messag
         if (tag === first) batch.epoch = counter(reader.uint64());
         else if (tag === second) batch.messages.push(one(reader, messages));
         else if (tag === fourth) batch.start = reader.uint32();
+        else if (tag === sixth) batch.sentAt = time(reader.double());
         else if (tag !== third && tag !== fifth) return false;
         else if (reader.bool()) batch[tag === third ? "beat" : "hears"] = true;
         return true;
@@ -98,6 +105,11 @@ function counter(value: { toString(): string }): number {
   const number = Number(value.toString());
   if (!Number.isSafeInteger(number)) throw new RangeError(`${number} is no counter`);
   return number;
+}
+
+function time(value: number): number {
+  if (!(Math.abs(value) <= Number.MAX_SAFE_INTEGER)) throw new RangeError(`${value} is no time`);
+  return value;
 }
 
 /** The approximate payload size of a snapshot message. */

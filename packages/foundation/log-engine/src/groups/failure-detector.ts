@@ -7,6 +7,16 @@ export interface HostHeartbeat {
   readonly epoch: number;
   /** A random id of the sender's start. */
   readonly start?: number | undefined;
+  /** The sender's monotonic clock. */
+  readonly sentAt?: number | undefined;
+}
+
+/** The latest news of one process of a peer. It is updated until that process is lost. */
+export interface HostContact {
+  /** By this host's clock. */
+  heardAt: number;
+  /** By the peer's clock, if the peer sends it. */
+  sentAt?: number | undefined;
 }
 
 /** The effect for a peer whose process was lost or is back. */
@@ -36,6 +46,7 @@ interface Peer {
   lowerSince?: number | undefined;
   heardAt: number;
   isAlive: boolean;
+  contact?: HostContact | undefined;
 }
 
 /**
@@ -69,6 +80,10 @@ export class FailureDetector implements Core<HostHeartbeat, never, PeerChange> {
     return this.#peers.get(id)?.isAlive ?? true;
   }
 
+  contactWith(id: NodeId): HostContact | undefined {
+    return this.#peers.get(id)?.contact;
+  }
+
   get peers(): ReadonlyMap<NodeId, { readonly isAlive: boolean }> {
     return this.#peers;
   }
@@ -97,7 +112,7 @@ export class FailureDetector implements Core<HostHeartbeat, never, PeerChange> {
     if (now >= this.#nextAt) this.#nextAt = nextInstant(now, intervalMs);
   }
 
-  receive(from: NodeId, { epoch, start }: HostHeartbeat, now: number): void {
+  receive(from: NodeId, { epoch, start, sentAt }: HostHeartbeat, now: number): void {
     const peer = this.#peers.get(from);
     if (peer === undefined) return;
     const isUnseen = start !== undefined && start !== peer.start && start !== peer.formerStart;
@@ -115,6 +130,10 @@ export class FailureDetector implements Core<HostHeartbeat, never, PeerChange> {
     if (restarted && start === undefined) [peer.formerStart, peer.start] = [peer.start, undefined];
     peer.epoch = epoch;
     peer.heardAt = now;
+    if (restarted || !peer.isAlive || peer.contact === undefined) peer.contact = { heardAt: now };
+    peer.contact.heardAt = now;
+    // Batches may overtake each other.
+    if (sentAt !== undefined) peer.contact.sentAt = Math.max(sentAt, peer.contact.sentAt ?? sentAt);
     if (restarted && peer.isAlive) this.#change(from, peer, false);
     if (!peer.isAlive) this.#change(from, peer, true);
   }

@@ -23,6 +23,8 @@ export interface SharedChannelParts<Message> {
   readonly epoch: number;
   /** A random id of this start, which heartbeats contain. */
   readonly start?: number;
+  /** This host's monotonic clock, which urgent batches contain. */
+  readonly now?: () => number;
   /** The size of a message's payload. */
   readonly weigh: (message: Message) => number;
   /** Sends each message with a payload at once, so that its group learns whether the outbox has taken it. */
@@ -160,16 +162,17 @@ export class SharedChannel<Message> implements Disposable {
     // Data must not overtake a heartbeat, which may release the follower from the promise that the data would ask for.
     const first = this.#urgent.waiting.get(to);
     if (first) this.#sendBatch(this.#urgent, to, first.batch);
+    if (options === urgent && this.#parts.now) batch.sentAt = this.#parts.now();
     this.#counters.batchesSent++;
     this.#counters.messagesSent += batch.messages.length;
     return this.#parts.channel.send(to, batch, options);
   }
 
-  #receive(from: NodeId, { epoch, messages, beat, start, hears }: Batch<Message>): void {
+  #receive(from: NodeId, { epoch, messages, beat, start, hears, sentAt }: Batch<Message>): void {
     if (beat) this.#parts.beatArrived?.(from, hears === true);
     this.#counters.batchesReceived++;
     this.#counters.messagesReceived += messages.length;
-    this.#onHeartbeat(from, start === undefined ? { epoch } : { epoch, start });
+    this.#onHeartbeat(from, { epoch, start, sentAt });
     for (const { group, message } of messages) {
       const receiver = this.#receivers.get(group);
       if (receiver && message !== undefined) receiver(from, message);

@@ -1,6 +1,7 @@
 import { nextInstant } from "@coterie/log-engine";
 import type { NodeId } from "@coterie/ports";
 import type { Heartbeat } from "../gen/leader.ts";
+import { idleUntil } from "./log-time.ts";
 import type { Progress } from "./replication/progress.ts";
 import type { ReplicationState } from "./replication-state.ts";
 
@@ -34,6 +35,7 @@ export function sendHeartbeat(s: ReplicationState, peer: NodeId, progress: Progr
     ...(rests ? { rest: true } : {}),
     ...(s.reads.lease.waivedRound === s.reads.round ? { noLease: true } : {}),
     ...s.freshness.for(peer),
+    ...idleUntil(s),
   };
   s.send(peer, { $case: "heartbeat", value });
 }

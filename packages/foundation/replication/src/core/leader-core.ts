@@ -9,6 +9,7 @@ import type {
   SnapshotOrigin,
   StoredEffect,
 } from "@coterie/log-engine";
+import type { HostContact } from "@coterie/log-engine/internal";
 import type { NodeId } from "@coterie/ports";
 import {
   type Heartbeat,
@@ -44,6 +45,7 @@ import { dropNamelessLog, givesWay, isUnlisted, noteListing, watchOwnVote } from
 import { noteFolder, renewMarks } from "./folders/renewal.ts";
 import { callRoll, onRollCall, report, rollCallAt } from "./folders/roll-call.ts";
 import { becomeFollower, checkQuorum, followLeader, forgetLeader, isUnresponsive } from "./leadership.ts";
+import { hearIdleTime, hearIdleUntil, storeIdleTime } from "./log-time.ts";
 import type { MemberState } from "./member-state.ts";
 import { isFromAnotherGroup, judgeDisagreement } from "./membership/disagreement.ts";
 import { hasOtherFirstMembers, joinIfMember } from "./membership/first-members.ts";
@@ -257,6 +259,7 @@ export abstract class LeaderCore<
     if (body.$case === "rollCall") return onRollCall(s, from, message, body.value as RollCall);
     if (onQuorumRead(s, from, body, term)) return;
     wakeOnMessage(s, from, message);
+    if (message.idle !== undefined) hearIdleTime(s, message.idle);
     if (this.isDisruptive(from, term, withoutLateTransfer(s, body, message.transferTerm))) return;
     // A candidate must not take over entries that were appended under another charter.
     const differs = this.wouldLend(body) && groupId !== undefined && groupId !== (logIdOf(s) ?? groupId);
@@ -296,6 +299,7 @@ export abstract class LeaderCore<
       case "heartbeat":
         followLeader(s, from);
         notePromise(s, body.value.round, (body.value as Heartbeat).noLease);
+        hearIdleUntil(s, body.value.idleUntil);
         return onHeartbeat(s, from, body.value);
       case "heartbeatResponse":
         if ((body.value as HeartbeatResponse).suspects) onSuspected(s, from);
@@ -430,6 +434,16 @@ export abstract class LeaderCore<
   peerChanged(id: NodeId, isAlive: boolean, now: number): void {
     this.s.now = now;
     peerChanged(this.s, id, isAlive);
+  }
+
+  /** Lets a quiet member count log time by what its host hears of the others. */
+  useContacts(contactWith: (id: NodeId) => HostContact | undefined): void {
+    this.s.quiescence.contactWith = contactWith;
+  }
+
+  storeIdleTime(now: number): void {
+    this.s.now = now;
+    storeIdleTime(this.s);
   }
 
   /** Called once all peers have agreed to the latest `ask-peers`. */

@@ -7,6 +7,7 @@ import { firstEntry, isObstructed } from "./folders/charter.ts";
 import { reachedByFolders } from "./folders/counting.ts";
 import { RollCalls } from "./folders/folder-state.ts";
 import { sendHeartbeats } from "./heartbeats.ts";
+import { continueLogTime, countIdleTime, logTimeAt } from "./log-time.ts";
 import { beginQuietly, noteActivity } from "./quiescence.ts";
 import type { ReplicationState } from "./replication-state.ts";
 import { isOverdue } from "./timeouts.ts";
@@ -15,6 +16,7 @@ import { isOverdue } from "./timeouts.ts";
 
 /** Enters `term`, or stays in it, as a follower of `leader`. A leader steps down. */
 export function becomeFollower(s: ReplicationState, term: number, leader: NodeId | null): void {
+  countIdleTime(s);
   if (term > s.term) s.setTerm(term, null);
   if (s.role === "leader") s.reads.stepDown(s.id);
   s.role = "follower";
@@ -86,8 +88,7 @@ export function becomeLeader(s: ReplicationState): void {
   s.progress.clear();
   s.rollCalls = new RollCalls();
   for (const peer of s.members.all) s.track(peer);
-  s.logTimeBase = s.log.last.time;
-  s.leaderSince = s.now;
+  continueLogTime(s);
   s.uncommittedBytes = 0;
   s.hasTransferTurn = false;
   s.quiescence.end(s.now);
@@ -115,7 +116,7 @@ export function appendOwn(
 ): void {
   s.log.demand(s.role === "leader", "only a leader appends entries of its own");
   noteActivity(s);
-  const time = s.logTimeBase + Math.max(0, Math.floor(s.now - s.leaderSince));
+  const time = logTimeAt(s, s.now);
   const entry: Entry = { index: s.log.lastIndex + 1, term: s.term, kind, time, origin, id, data };
   if (version !== undefined) entry.version = version;
   s.log.append(entry);

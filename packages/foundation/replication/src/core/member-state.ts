@@ -5,6 +5,7 @@ import { HardState, type Introduction } from "../gen/leader.ts";
 import { groupIdOf, logIdOf } from "./folders/charter.ts";
 import { startFounding } from "./folders/founding.ts";
 import type { LeaderOptions } from "./leader-options.ts";
+import { idleTimeOf } from "./log-time.ts";
 import { promiseMsOf, storedPromiseMs } from "./reads/promises.ts";
 import {
   type LeaderBody,
@@ -58,6 +59,8 @@ export class MemberState<Body extends { $case: string; value: unknown }, Own> ex
     const { firstMembers, prevLogIndex } = body.value as { firstMembers?: string; prevLogIndex?: number };
     if (firstMembers !== undefined || (prevLogIndex === 0 && this.charter !== undefined))
       message.introduction = this.#introduction(to);
+    const idle = this.leader === null ? idleTimeOf(this) : undefined;
+    if (idle !== undefined) message.idle = idle;
     if (this.continuation !== undefined) {
       message.continuation = this.continuation;
       if (!this.members.isVoter(to)) message.toNonVoter = true;
@@ -94,6 +97,7 @@ export class MemberState<Body extends { $case: string; value: unknown }, Own> ex
       aloneAt: this.aloneAt,
       promiseMs: this.options.marksFolder ? storedPromiseMs(this) : undefined,
       continuation: this.continuation,
+      idle: idleTimeOf(this),
     }).finish();
 
   setTerm(term: number, vote: NodeId | null): void {

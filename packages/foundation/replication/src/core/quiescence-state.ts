@@ -1,5 +1,7 @@
 import type { Members } from "@coterie/log-engine";
+import type { HostContact } from "@coterie/log-engine/internal";
 import type { NodeId } from "@coterie/ports";
+import type { RestingSince } from "./log-time.ts";
 
 /** A member's state for quiescence (quiescence.ts), in addition to the state in figure 2. */
 export class Quiescence {
@@ -17,6 +19,10 @@ export class Quiescence {
   restsFrom: number | null = null;
   /** On a leader: the followers that have since confirmed that they rest. */
   readonly resting: Set<NodeId> = new Set();
+  /** What the host has last heard of a peer's process. */
+  contactWith?: ((id: NodeId) => HostContact | undefined) | undefined = undefined;
+  /** On a quiet follower: where its count of log time begins. */
+  restingSince?: RestingSince | undefined = undefined;
   /** How many elections this member has begun since it last knew a leader. */
   attempts = 0;
   /** The members for which `turnsBefore` has cached the order. */

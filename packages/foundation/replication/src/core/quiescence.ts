@@ -4,6 +4,7 @@ import { isStillApplying } from "./election/backlog.ts";
 import { promiseEnd, restartElectionTimer } from "./election/election-timeout.ts";
 import { awaitsRenewal, reachedByFolders } from "./folders/counting.ts";
 import { holdsEverything, nextHeartbeat, sendHeartbeats } from "./heartbeats.ts";
+import { countFromHost, countIdleTime } from "./log-time.ts";
 import type { LeaderBody, LeaderMessage, ReplicationState } from "./replication-state.ts";
 import { electionMs, timeoutFor } from "./timeouts.ts";
 
@@ -30,6 +31,8 @@ export function noteActivity(s: ReplicationState): void {
 }
 
 function wake(s: ReplicationState, by: NodeId): void {
+  // A leader that sends a message says itself how long it has led.
+  if (s.role === "leader" || by !== s.leader) countIdleTime(s);
   s.quiescence.end(s.now);
   if (s.role === "leader") {
     s.electionDeadline = s.now + s.options.electionTimeoutMs;
@@ -60,6 +63,7 @@ export function wakeOnMessage(
 /** Called when a peer's process is lost or back, according to the host. A restarting process is lost until it is back. */
 export function peerChanged(s: ReplicationState, id: NodeId, isAlive: boolean): void {
   const { resting, quiet } = s.quiescence;
+  if (quiet) countIdleTime(s);
   s.quiescence.changed(id, isAlive);
   if (s.role === "leader") {
     if (!quiet || !s.progress.has(id)) return;
@@ -173,6 +177,7 @@ export function restIfIdle(s: ReplicationState, leader: NodeId, leaderCommit: nu
   const idle = s.proposals.isIdle && s.reads.isIdle && !quiescence.staysAwake;
   quiescence.quiet = s.options.quiescence !== null && complete && idle && !quiescence.lost.has(leader);
   if (!quiescence.quiet) return {};
+  countFromHost(s, leader);
   s.electionDeadline = Number.POSITIVE_INFINITY;
   return { resting: true };
 }

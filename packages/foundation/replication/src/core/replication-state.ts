@@ -21,6 +21,7 @@ import {
   type Heartbeat,
   type HeartbeatResponse,
   type HeldCharter,
+  type IdleTime,
   type Introduction,
   type ProposeRequest,
   type ProposeResponse,
@@ -90,6 +91,8 @@ export interface LeaderMessage<Body> {
   continuation?: Continuation | undefined;
   /** With `continuation`: the receiver is no voter in the sender's configuration. */
   toNonVoter?: boolean | undefined;
+  /** From a member without a leader: how far log time has come since its last entry. */
+  idle?: IdleTime | undefined;
 }
 
 /** What the operator should know. */
@@ -233,6 +236,10 @@ export abstract class ReplicationState {
   /** The highest heartbeat round that this node has responded to, and the leader's term. */
   answered: { readonly term: number; readonly round: number } = { term: 0, round: 0 };
 
+  /** How far log time has come after an entry, and the same from a member with another last entry. See log-time.ts. */
+  idle?: IdleTime | undefined = undefined;
+  offeredIdle?: IdleTime | undefined = undefined;
+
   /** How many terms in a row have ended without a commit, and when the last one ended. See timeouts.ts. */
   failedTerms?: { readonly count: number; readonly at: number } | undefined = undefined;
 
@@ -332,6 +339,7 @@ export abstract class ReplicationState {
     this.aloneAt = stored.aloneAt;
     this.continuation = stored.continuation;
     this.voteMark = stored.voteMark;
+    this.idle = stored.idle;
     this.term = term;
     this.vote = vote;
     // Entries are only applied once they are committed.

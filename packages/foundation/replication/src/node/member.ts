@@ -20,7 +20,7 @@ import {
   type SnapshotOrigin,
   type WriteTimes,
 } from "@coterie/log-engine";
-import { describeMember } from "@coterie/log-engine/internal";
+import { describeMember, type HostContact } from "@coterie/log-engine/internal";
 import { Events, type Host, nextOpening } from "@coterie/node-kit";
 import type { NodeId, Wait } from "@coterie/ports";
 import type { ConsensusProtocol, MessageBody } from "../consensus-protocol.ts";
@@ -539,6 +539,10 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     this.#log.touch();
   }
 
+  useContacts(contactWith: (id: NodeId) => HostContact | undefined): void {
+    this.#core.useContacts(contactWith);
+  }
+
   /** Carries out the effects that only a core with a leader has. */
   #perform(effect: LeaderEffect): void {
     switch (effect.type) {
@@ -651,6 +655,8 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#log.close(async () => {
       await this.#stepAside();
+      this.#core.storeIdleTime(this.#host.clock.now());
+      this.#log.touch();
       this.#onEnd("closed");
     });
     // The last transfer began after the member had stopped, and its timer is still set.

@@ -104,13 +104,13 @@ test("a proposal for a leader that is older than a snapshot is passed on to the 
   t.deepEqual(terms, [3, 5]);
 });
 
-test("the log's time goes on from the last entry under each new leader", (t) => {
-  const cores = led().run(1_000).put("a", "x");
+test("the log's time goes on under a new leader, with the idle period before it", (t) => {
+  const cores = led().run(1_000).put("a", "x").run(5_000);
   const { time } = cores.get("a").is.log.last;
   cores.get("a").core.transferLeadership("b", cores.now);
   cores.run(500).put("b", "y");
   const later = cores.get("b").is.log.last.time - time;
-  t.true(time >= 1_000 && later > 0 && later <= 500, `${time}, and ${later} more`);
+  t.true(time >= 1_000 && later > 5_400 && later <= 5_700, `${time}, and ${later} more`);
 });
 
 test("a leader does not hand over to a preferred member until it has left a joint configuration", (t) => {

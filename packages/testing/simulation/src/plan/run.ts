@@ -239,7 +239,7 @@ class Run<Node, Call> {
 
   #check(node: Node, id: NodeId): void {
     for (const invariant of this.#invariants) {
-      const wrong = invariant.check(node, id, this.#except);
+      const wrong = invariant.check(node, id, this.#except, this.#world.now);
       if (wrong !== undefined) this.#violate(`invariant ${invariant.name}`, wrong, { node: id });
     }
   }
