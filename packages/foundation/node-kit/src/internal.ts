@@ -13,4 +13,5 @@ export * from "./monitoring/metrics-text.ts";
 export { LastAnswers } from "./network/dns-fallback.ts";
 export { sendWhenRoom, waitForRoom } from "./network/outbox-room.ts";
 export { HostRegister, type RegisterParts } from "./register/host-register.ts";
+export { Stored as StoredRegister } from "./register/stored.ts";
 export { backoffOf } from "./retries/backoff.ts";

@@ -5,6 +5,7 @@ import type { ConsensusGroups, ConsensusGroupsOptions } from "@coterie/replicati
 import { type Invariant, type RegisterCall, registers, type Suite } from "@coterie/simulation";
 import type { RegistersMember as Member } from "./calls.ts";
 import { leaderInvariants } from "./invariants.ts";
+import { compactRegister, watchCompactions } from "./operations/register-compaction.ts";
 import type { Inspectable } from "./watch.ts";
 
 /** The function under test: `createRaftGroups` or `createPaxosGroups`. */
@@ -16,28 +17,39 @@ interface ReopenCall {
   readonly group: string;
 }
 
-export type GroupsCall = RegisterCall | ReopenCall;
+/** Compacts the host's register. */
+interface CompactCall {
+  readonly op: "compact";
+  readonly batch: number;
+}
+
+export type GroupsCall = RegisterCall | ReopenCall | CompactCall;
 
 /** Each of the first three groups has one register. The last group is never used. */
 const names = ["k1", "k2", "k3", "idle"];
 
 /** On average, one of this many calls closes a group and opens it again. */
 const reopenEvery = 20;
+/** Of those calls, one in this many compacts the register instead. */
+const compactEvery = 8;
 
 /** Several groups on one host. */
 export class GroupsNode {
+  readonly host: Host;
   readonly groups: ConsensusGroups;
   readonly members: Map<string, Member> = new Map();
   /** Includes members that are being closed, because they still vote until they have transferred the leadership. */
   readonly seen: Map<string, Member> = new Map();
   readonly #voters: readonly NodeId[];
 
-  private constructor(groups: ConsensusGroups, voters: readonly NodeId[]) {
+  private constructor(host: Host, groups: ConsensusGroups, voters: readonly NodeId[]) {
+    this.host = host;
     this.groups = groups;
     this.#voters = voters;
   }
 
   static async start(create: CreateGroups, host: Host, voters: readonly NodeId[]): Promise<GroupsNode> {
+    watchCompactions(host);
     const groups = await create(host, {
       electionTimeoutMs: 500,
       heartbeatIntervalMs: 50,
@@ -47,7 +59,7 @@ export class GroupsNode {
       journalSegmentBytes: 16_384,
       journalBytesMax: 30_000,
     });
-    const node = new GroupsNode(groups, voters);
+    const node = new GroupsNode(host, groups, voters);
     // The node is visible before its groups are open, so that the invariants see everything that the groups do.
     for (const group of names) node.open(group).catch((error: Error) => host.fail(error));
     return node;
@@ -117,13 +129,15 @@ function groupInvariants(): readonly Invariant<GroupsNode>[] {
 
 function eachGroup(): readonly Invariant<GroupsNode>[] {
   return names.flatMap((group) =>
-    leaderInvariants().map(({ name, check }: Invariant<Inspectable>) => ({
-      name: `${group}: ${name}`,
-      check(node: GroupsNode, id: NodeId) {
-        const member = node.seen.get(group);
-        return member && check(member, id);
-      },
-    })),
+    leaderInvariants().map(
+      ({ name, check }: Invariant<Inspectable>): Invariant<GroupsNode> => ({
+        name: `${group}: ${name}`,
+        check(node, ...rest) {
+          const member = node.seen.get(group);
+          return member && check(member, ...rest);
+        },
+      }),
+    ),
   );
 }
 
@@ -153,10 +167,15 @@ export function groupsSuite(name: string, create: CreateGroups): Suite<GroupsNod
     workload: {
       ...calls,
       draw: (random, about) =>
-        random.between(1, reopenEvery) === 1 ? reopen(random) : calls.draw(random, about),
-      perform: (node, call, wait) =>
-        call.op === "reopen" ? node.reopen(call.group) : calls.perform(node, call, wait),
-      judge: (history) => calls.judge?.(history.filter(({ input }) => input.op !== "reopen") as never),
+        random.between(1, reopenEvery) === 1 ? drawUpkeep(random) : calls.draw(random, about),
+      perform(node, call, wait) {
+        if (call.op === "compact") return compactRegister(node.host, call.batch);
+        return call.op === "reopen" ? node.reopen(call.group) : calls.perform(node, call, wait);
+      },
+      judge: (history) =>
+        calls.judge?.(
+          history.filter(({ input }) => input.op !== "reopen" && input.op !== "compact") as never,
+        ),
     },
     converged: (nodes) =>
       names.every((group) => agree(nodes, group)) &&
@@ -165,8 +184,10 @@ export function groupsSuite(name: string, create: CreateGroups): Suite<GroupsNod
   };
 }
 
-function reopen(random: Random): ReopenCall {
-  return { op: "reopen", group: names[random.between(0, names.length - 1)]! };
+function drawUpkeep(random: Random): ReopenCall | CompactCall {
+  const drawn = random.between(0, names.length * compactEvery - 1);
+  if (drawn % compactEvery === 0) return { op: "compact", batch: drawn };
+  return { op: "reopen", group: names[Math.floor(drawn / compactEvery)]! };
 }
 
 function agree(nodes: readonly GroupsNode[], group: string): boolean {

@@ -19,6 +19,12 @@ export function fingerprint(value: unknown): string {
   return hash("sha1", print(value, []), "base64");
 }
 
+/** All fields of an object by their names, including the private ones. */
+export function fieldsOf(object: object): Map<string, unknown> {
+  const hidden = privateNamesOf(object).map((name) => [name, readPrivate(object, name)] as const);
+  return new Map([...Object.entries(object), ...hidden]);
+}
+
 /** Freezes a value and everything in it, except bytes. */
 export function freeze<Value>(value: Value): Value {
   if (typeof value !== "object" || value === null || ArrayBuffer.isView(value)) return value;

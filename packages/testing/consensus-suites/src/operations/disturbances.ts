@@ -5,6 +5,7 @@ import type { Random } from "@coterie/node-kit";
 import type { NodeId } from "@coterie/ports";
 import { type CrashKind, type Pair, pick, shuffle } from "@coterie/simulation";
 import type { Group } from "./group.ts";
+import { compactRegister } from "./register-compaction.ts";
 import type { Site } from "./site.ts";
 
 /** Something that happens to a group. It does nothing if the group's state does not allow it. */
@@ -46,6 +47,16 @@ export const restartAll: Action = async (site, random) => {
     world.start(id);
     await site.rest(pick(random, [0, 0, 1_500]));
   }
+};
+
+/** Compacts the registers of some hosts, which then often restart from them. */
+export const compact: Action = async (site, random) => {
+  const { world } = site;
+  const ids = shuffle(random, world.ids).slice(0, random.between(1, 3));
+  const batch = random.between(1, 1_000_000);
+  for (const id of ids) world.on(id, ({ host }) => compactRegister(host, batch).catch(() => {}));
+  await site.rest(pick(random, [20, 500, 500]));
+  for (const id of ids) if (random.float() < 0.5) await bounce(site, random, id);
 };
 
 function drawLink(site: Site, random: Random): Pair[] {

@@ -9,6 +9,7 @@ import type {
 } from "@coterie/replication/internal";
 import { type Operation, pick, type Settings, type Stage, type World } from "@coterie/simulation";
 import { type Copy, type Folder, type Founding, Group, isWitness, type Running } from "./group.ts";
+import { watchCompactions } from "./register-compaction.ts";
 import { rowsMachine, type Written } from "./rows.ts";
 
 export type RowsMember = ConsensusHandle<number, Written, null, readonly number[]>;
@@ -168,6 +169,7 @@ export class Site {
 
   /** The node is visible before its groups are open, so that the judges see everything that the members do. */
   async start(host: Host): Promise<OperatedNode> {
+    watchCompactions(host, () => this.stage.count("register-segment-deleted"));
     const groups = this.settings.sharesHost ? await this.operated.createGroups(host, shared) : undefined;
     const node: OperatedNode = { host, groups, members: new Map(), busy: new Set() };
     for (const group of this.groups) void this.#update(node, group);

@@ -126,7 +126,7 @@ export function historiesSuite(operated: Operated): OperatedSuite {
   });
 }
 
-/** The same on hosts with several groups, which begin by the founders' records, are opened late, and are destroyed. */
+/** The same on hosts with several groups, which begin by the founders' records, are opened late, and are destroyed. Registers are compacted. */
 export function hostsSuite(operated: Operated): OperatedSuite {
   return operatedSuite(operated, {
     name: `${operated.name}-hosts`,
@@ -137,6 +137,7 @@ export function hostsSuite(operated: Operated): OperatedSuite {
       ...commonActions,
       newGroup: [losses.newGroup, 4],
       reuseName: [losses.reuseName, 2],
+      compact: [disturb.compact, 2],
       roll: [losses.roll, 3],
       loseMost: [losses.loseMost, 2],
       restoreAll: [losses.restoreAll, 1],
