@@ -50,7 +50,7 @@ export interface GroupClient<Command, Result, Query, Answer, Event> {
    * `StoppedError`, or the signal's reason. `mayCommit` is false only if this call has had no effect.
    */
   propose(command: Command, options?: GroupProposeOptions): Promise<Result>;
-  /** A linearizable read. If `query` throws, the caller gets a `MemberRefusedError`. */
+  /** A linearizable read. If `query` throws, or all members have diverged, the caller gets a `MemberRefusedError`. */
   read(query: Query, options?: GroupCallOptions): Promise<Answer>;
   /** Like `read`. The answer reflects exactly the events up to `position`. */
   readAt(

@@ -33,11 +33,13 @@ interface Call {
   silences: number;
   /** The attempts that are open, or may have taken effect. */
   doubts: number;
+  /** The nodes whose last response said that they have diverged, with its message. */
+  diverged?: Map<NodeId, string>;
 }
 
 /** A node that has answered nothing for this long is left. A call that meets more silences waits longer, up to eight times. */
 const silenceMs = 1_000;
-/** A silent leader is not tried again for this long, because the others may reach it although this node does not. */
+/** A silent or diverged leader is not tried again for this long, because the others can still forward calls to it. */
 const avoidMs = 10_000;
 /** How often the open calls are checked. It is also the pause after all nodes have refused a call. */
 const checkMs = 100;
@@ -54,8 +56,8 @@ export class Route implements Disposable {
   #current: NodeId | undefined;
   /** When the current node has last completed a request. */
   #servedAt = Number.NEGATIVE_INFINITY;
-  /** When each node was left for its silence. */
-  readonly #silentAt: Map<NodeId, number> = new Map();
+  /** When each node was left because it was silent or diverged. */
+  readonly #leftAt: Map<NodeId, number> = new Map();
   #leader: NodeId | null = null;
   #members: CurrentMembers | undefined;
   #cancelCheck: Cancel | undefined;
@@ -99,16 +101,20 @@ export class Route implements Disposable {
     timedOut: (id, timeoutMs) => {
       const call = this.#calls.get(id)!;
       this.#calls.delete(id);
-      return this.timedOut(
-        call.request.kind === Kind.COMMAND ? "A proposal" : "A call",
-        timeoutMs,
-        mayCommit(call),
-      );
+      const what = call.request.kind === Kind.COMMAND ? "A proposal" : "A call";
+      const error = this.timedOut(what, timeoutMs, mayCommit(call));
+      const [divergence] = call.diverged?.values() ?? [];
+      return divergence ? Object.assign(error, { message: `${error.message} ${divergence}` }) : error;
     },
   };
 
   #nodes(): NodeId[] {
     return [...new Set([...(this.#members?.voters.map(({ id }) => id) ?? []), ...this.#parts.candidates()])];
+  }
+
+  /** Until a member has listed the voters, any candidate may be one. */
+  #voters(): NodeId[] {
+    return this.#members?.voters.map(({ id }) => id) ?? this.#nodes();
   }
 
   #attempt(call: Call): void {
@@ -146,13 +152,18 @@ export class Route implements Disposable {
       this.#members = members;
       this.#parts.learn?.(members);
     }
-    if (refusal?.elsewhere) return this.#onRefusal(call, attempt, from, refusal);
     const now = this.#host.clock.now();
-    this.#silentAt.delete(from);
+    if (refusal?.code.endsWith("_DIVERGED")) {
+      this.#leftAt.set(from, now);
+      call.diverged ??= new Map();
+      call.diverged.set(from, refusal.message);
+    } else call.diverged?.delete(from);
+    if (refusal?.elsewhere) return this.#onRefusal(call, attempt, from, refusal);
+    this.#leftAt.delete(from);
     this.#leader = leader || null;
     if (from === this.#current && call.request.kind !== Kind.POLL) this.#servedAt = now;
     // The leader saves each call two hops.
-    const isAvoided = now - (this.#silentAt.get(leader) ?? Number.NEGATIVE_INFINITY) < avoidMs;
+    const isAvoided = now - (this.#leftAt.get(leader) ?? Number.NEGATIVE_INFINITY) < avoidMs;
     if (from === this.#current && leader !== "" && !isAvoided) this.#current = leader;
     if (refusal) return this.#onRefusal(call, attempt, from, refusal);
     if (this.#calls.delete(call.id)) this.#waiting.answer(call.id, body);
@@ -163,15 +174,18 @@ export class Route implements Disposable {
     if (!this.#calls.has(call.id) || attempt < call.attempts) return;
     // A busy node's refusal says nothing of an earlier attempt, whose result may still come.
     const isFinal = !refusal.elsewhere && !(mayCommit(call) && refusal.code.endsWith("_BUSY"));
-    if (isFinal) {
+    const isStuck =
+      refusal.code.endsWith("_DIVERGED") && this.#voters().every((id) => call.diverged?.has(id));
+    // A feed waits through any outage.
+    if (isFinal || (isStuck && call.request.kind !== Kind.POLL)) {
       this.#calls.delete(call.id);
       const error = new MemberRefusedError(from, refusal.code, refusal.message, mayCommit(call));
       return this.#waiting.refuse(call.id, Object.assign(error, { message: refusal.message }));
     }
     if (refusal.elsewhere) this.#leave(from);
-    if (refusal.elsewhere && call.attempts % this.#nodes().length > 0) return this.#attempt(call);
+    if (refusal.elsewhere && !isStuck && call.attempts % this.#nodes().length > 0) return this.#attempt(call);
     call.to = undefined;
-    call.dueAt = 0;
+    call.dueAt = isStuck ? this.#host.clock.now() + silenceMs : 0;
   }
 
   #leave(node: NodeId): void {
@@ -196,7 +210,7 @@ export class Route implements Disposable {
     if (call.to === this.#current && now - this.#servedAt < silenceMs) return;
     if (call.to !== undefined) call.silences++;
     if (call.to !== undefined && call.to === this.#current) {
-      this.#silentAt.set(call.to, now);
+      this.#leftAt.set(call.to, now);
       this.#leave(call.to);
     }
     this.#attempt(call);

@@ -2,7 +2,7 @@ import { sleep } from "@coterie/host";
 import { World } from "@coterie/simulation";
 import { KeyReusedError, PositionLostError, RefusedError, stateMachine } from "@coterie/state-machine";
 import test from "ava";
-import { connectGroup, createRaft, readLog, serveGroup } from "../../src/index.ts";
+import { connectGroup, createRaft, DivergedError, readLog, serveGroup } from "../../src/index.ts";
 
 const voters = ["n1", "n2", "n3"];
 const counting = stateMachine({
@@ -240,4 +240,24 @@ test("service: a new release's command is refused until all replicas know it, wh
     await world.runFor(5_000);
   }
   t.is(await propose(), 1);
+});
+
+test("service: a client does not return to a diverged leader, and learns when all members have diverged", async (t) => {
+  const { world, call, leader } = await cluster();
+  let refusals = 0;
+  const diverge = (id) => {
+    world.node(id).member.read = async () => {
+      refusals++;
+      throw new DivergedError("count", 1, [], "Call chooseState.");
+    };
+  };
+  const read = (timeoutMs) => call((client) => client.read(null, { timeoutMs }));
+  diverge(leader());
+  for (let i = 0; i < 5; i++) t.is(await read(), 0);
+  t.is(refusals, 1);
+  voters.forEach(diverge);
+  await t.throwsAsync(read(), { name: "MemberRefusedError", message: "Call chooseState." });
+  t.is(refusals, 4);
+  world.crash(voters.find((id) => id !== leader()));
+  await t.throwsAsync(read(3_000), { name: "TimeoutError", message: /Call chooseState/ });
 });
