@@ -317,13 +317,15 @@ export class Server implements ZooKeeper, Listener {
 
   /** Renews the sessions that were active. */
   async #tick(): Promise<void> {
-    const { id, leader } = this.status;
+    const { id, leader, isDiverged } = this.status;
     if (leader !== null) {
       this.#leaderSeenAt = this.clock.now();
       this.#hasHadLeader = true;
       // There is a leader again. Read-only clients must reconnect before they can write.
       for (const one of this.connections) if (one.isReadOnly) one.close();
     }
+    // A diverged server would answer reads from a wrong tree, and could renew no session.
+    if (isDiverged) for (const one of this.connections) if (one.timeoutMs > 0) one.close();
     // Closes connections early, so that clients can find another server before their sessions expire.
     for (const one of this.connections)
       if (one.timeoutMs > 0 && !one.isReadOnly && this.isCutOff(one.timeoutMs / 2)) one.close();

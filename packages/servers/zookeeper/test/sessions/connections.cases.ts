@@ -115,6 +115,15 @@ test("a server without a majority closes connections, and closes read-only ones 
   t.is(await (await connect(world, "n1")).call(op.setData, setting("/a", "x")), code.ok);
 });
 
+test("a diverged server closes its connections", async (t) => {
+  const world = await open(3);
+  const [client, other] = [await connect(world, "n1"), await connect(world, "n2")];
+  const server = world.node("n1");
+  Object.defineProperty(server, "status", { value: { ...server.status, isDiverged: true } });
+  await world.runFor(200);
+  t.deepEqual([client.socket.destroyed, other.socket.destroyed], [true, false]);
+});
+
 test("a stopped server has no connections and no timers", async (t) => {
   const world = await open(1);
   const client = await connect(world, "n1");

@@ -3,7 +3,7 @@ import type { Deadline, Host } from "@coterie/node-kit";
 import type { Rpc } from "@coterie/node-kit/rpc";
 import type { Chosen } from "@coterie/options";
 import type { NodeId } from "@coterie/ports";
-import { collectReports, type OpenGroups } from "@coterie/service-kit/internal/node";
+import { collectReports, type Group, type OpenGroups } from "@coterie/service-kit/internal/node";
 import { oddUpTo } from "../../core/next-change.ts";
 import type { VotingOptions } from "../../options.ts";
 import { awaitsVote } from "../../peers/groups.ts";
@@ -134,6 +134,10 @@ export class Readiness {
       );
     }
     const hasProblem = this.#hasProbeFailed || host.failed.aborted || (host.health?.problems.length ?? 0) > 0;
-    return !hasProblem && all.every((group) => group.status().leader !== null && !awaitsVote(group));
+    const serves = (group: Group): boolean => {
+      const { leader, isDiverged } = group.status();
+      return leader !== null && !isDiverged && !awaitsVote(group);
+    };
+    return !hasProblem && all.every(serves);
   }
 }

@@ -17,6 +17,8 @@ export async function whyNotReady(
 ): Promise<string | undefined> {
   if (host.failed.aborted) return (host.failed.reason as Error).message;
   if (host.health?.problems.length) return host.health.problems.join(" ");
+  if (log.status().isDiverged)
+    return "The state of this node differs from that of another, so it refuses calls. Its log names the way out.";
   if (log.status().leader === null)
     return `The cluster has no leader. ${log.inspect?.().obstacle ?? ""}`.trim();
   try {
