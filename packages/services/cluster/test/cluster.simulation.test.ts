@@ -33,6 +33,7 @@ import "./node/quota/quota.cases.ts";
 import "./node/members/readiness.cases.ts";
 import "./node/members/readiness-rules.cases.ts";
 import "./node/record.cases.ts";
+import "./gateway/diverged-node.cases.ts";
 import "./gateway/stuck-node.cases.ts";
 import "./tokens/token-renewal.cases.ts";
 import "./tokens/token-scopes.cases.ts";

@@ -1,5 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
+import { DivergedError } from "@coterie/log-engine";
 import { BusyError, type Deadline, StoppedError, sleep, TimeoutError, within } from "@coterie/node-kit";
 import type { Cancel, Wait } from "@coterie/ports";
 import {
@@ -41,6 +42,8 @@ export interface GatewayParts {
   /** Like `cluster.ready`, but also while a shared node lets its own jobs end. */
   readonly ready: ClusterHandle["ready"];
   readonly lag: LagWatch;
+  /** Whether one of the groups on this node refuses calls with `DivergedError`. */
+  readonly isDiverged: () => boolean;
   readonly tokens: TokenKeeper;
   readonly readers: ReaderTokens;
   readonly inspector: () => Inspector;
@@ -114,6 +117,7 @@ export class NodeGateway implements Disposable {
     const { cluster } = parts;
     this.#gateway ??= new Gateway(cluster.host, {
       limits: parts.limits,
+      isDiverged: parts.isDiverged,
       memoryBytes: requestMemoryBytes(),
       services: {
         http: async () => {
@@ -365,11 +369,12 @@ export class NodeGateway implements Disposable {
     });
   }
 
-  /** A node that is only behind still serves the clients that find no other. */
+  /** A node that is only behind or diverged still serves the clients that find no other. */
   async #checkLag(): Promise<void> {
     const { lag } = this.#parts;
     await lag.check(this.gateway.closed);
     this.gateway.noteLag(lag.isBehind);
+    this.gateway.checkDivergence();
   }
 
   /** The leases of the clients would not last until the next regular check. */
@@ -388,6 +393,8 @@ export class NodeGateway implements Disposable {
     } catch (error) {
       // An overloaded node has its majority, and other nodes are no better off.
       if (error instanceof BusyError) return undefined;
+      // Without its record, the node does not know which tokens are valid.
+      if (error instanceof DivergedError) return new StoppedError(error.message);
       return new StoppedError(`Node ${host.id} cannot reach a majority of the voters.`);
     }
     // The barrier needs no disk while the cluster's record does not change. Some problems do not concern clients.

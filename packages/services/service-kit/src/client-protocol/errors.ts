@@ -67,6 +67,7 @@ const common: ErrorClasses = {
   TimeoutError: log.TimeoutError,
   BusyError: log.BusyError,
   StoppedError: kit.StoppedError,
+  DivergedError: log.DivergedError,
   StaleError: log.StaleError,
   CommandTooLargeError: log.CommandTooLargeError,
   OutcomeUnknownError: log.OutcomeUnknownError,

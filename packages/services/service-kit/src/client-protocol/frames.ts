@@ -173,5 +173,5 @@ export function messagesIn(frame: Uint8Array): Required<Message>[] {
 /** The largest frame that a client sends. */
 export const frameBytesMax: number = remoteLimits.callBytesMax + headerBytes;
 
-/** The number of clients that a node claims while it is far behind. Any node that keeps up then has fewer. */
+/** The number of clients that a node claims while it is far behind or diverged. Any healthy node then has fewer. */
 export const clientsWhileBehind: number = 2 ** 30;

@@ -1,4 +1,4 @@
-import { CommandTooLargeError } from "@coterie/log-engine";
+import { CommandTooLargeError, DivergedError } from "@coterie/log-engine";
 import { BusyError, StoppedError, TimeoutError } from "@coterie/node-kit";
 import { KeyReusedError, PositionLostError, RefusedError, ResultNotKeptError } from "@coterie/state-machine";
 import { InvalidInputError } from "../blocks/jobs/input-schema.ts";
@@ -9,6 +9,7 @@ export const knownErrors: ErrorClasses = {
   AccessDeniedError,
   BusyError,
   CommandTooLargeError,
+  DivergedError,
   InvalidInputError,
   KeyReusedError,
   PositionLostError,

@@ -1,5 +1,6 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./client/changing-nodes.cases.ts";
+import "./client/diverged-nodes.cases.ts";
 import "./client/features.cases.ts";
 import "./gateway/gateway.cases.ts";
 import "./client/link.cases.ts";

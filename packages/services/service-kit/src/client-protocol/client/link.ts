@@ -26,11 +26,12 @@ import {
 } from "../frames.ts";
 import { isRefusalOf1x } from "../versions.ts";
 import { shortBytes } from "../wire.ts";
+import { DivergedNodes, isDivergence } from "./diverged-nodes.ts";
 import { Line, type LineOwner } from "./line.ts";
 import type { LinkOptions } from "./link-options.ts";
 import { Move, unrepeatableDrainMs } from "./move.ts";
 import { NodesOf1x } from "./nodes-of-1x.ts";
-import { type CallOptions, type OpenCall, OpenCalls, refusal } from "./open-calls.ts";
+import { type CallOptions, isCommand, type OpenCall, OpenCalls, refusal } from "./open-calls.ts";
 import { demandSameCluster, errorIn, unsupported } from "./refusals.ts";
 import { Search } from "./search.ts";
 
@@ -58,6 +59,7 @@ export class Link implements Disposable {
   readonly #lineOwner: LineOwner;
   readonly #search: Search;
   readonly #move: Move;
+  readonly #diverged: DivergedNodes;
   readonly #nodesOf1x: NodesOf1x;
   readonly #waiting: Waiting<unknown>;
   readonly #stop: AbortController = new AbortController();
@@ -89,6 +91,7 @@ export class Link implements Disposable {
     const { clock, random, isLocal = false, silenceMs = 3_000 } = options;
     const onChange = (): void => this.#sendCalls();
     this.#nodesOf1x = new NodesOf1x(isLocal ? 1 : refusalsMax + (options.addresses ?? 1));
+    this.#diverged = new DivergedNodes(clock);
     this.#hello = { version: protocolVersion, name, isLocal };
     this.#lineOwner = {
       clock,
@@ -113,7 +116,12 @@ export class Link implements Disposable {
       onFound: (line) => this.#use(line),
       onFailed: (error) => this.#onFailedAttempt(error),
     });
-    this.#move = new Move({ clock, open: (signal) => this.#open(signal, { isVisit: true }), onChange });
+    this.#move = new Move({
+      clock,
+      random,
+      open: (signal) => this.#open(signal, { isVisit: true }),
+      onChange,
+    });
   }
 
   /** Whether the node of the current or the last connection has a feature. False before the first connection. */
@@ -130,7 +138,13 @@ export class Link implements Disposable {
 
   /** Replaces the connection between two calls, unless the client would lose something. */
   static reconnect(link: Link): void {
-    if (link.#isConnected && link.#mayLeave(link.#line!)) void link.#move.start(() => true);
+    if (link.#isConnected && link.#mayLeave(link.#line!))
+      void link.#move.start(({ welcome }) => !link.#diverged.avoids(welcome));
+  }
+
+  /** Whether the current node has lately refused a call with `DivergedError`. */
+  static isOnDivergedNode(link: Link): boolean {
+    return link.#welcome !== undefined && link.#diverged.avoids(link.#welcome);
   }
 
   static async commandsEnded(link: Link): Promise<void> {
@@ -229,7 +243,9 @@ export class Link implements Disposable {
     timedOut: (number, timeoutMs) => {
       const [call, now] = [this.#calls.get(number)!, this.clock.now()];
       const isShed = this.#calls.missed(call, now) && call.sendings === 0 && this.#isConnected;
+      const divergence = this.#diverged.take(call);
       const mayCommit = this.#giveUp(number);
+      if (divergence) return divergence;
       return isShed ? refusal(now - call.since) : this.timedOut(timeoutMs, mayCommit);
     },
     aborted: (number) => {
@@ -254,6 +270,7 @@ export class Link implements Disposable {
     const call = this.#calls.get(number)!;
     if (call.isSent && !this.#withdraw(call)) this.#line?.wire.tell({ kind: kinds.cancel, number });
     this.#calls.delete(call);
+    this.#diverged.take(call);
     // After the timer has dealt with the other calls that are due.
     queueMicrotask(() => this.#sendCalls());
     return mayCommit(call);
@@ -286,6 +303,8 @@ export class Link implements Disposable {
       // An urgent move goes on waiting for the calls that cannot be repeated.
       if (!isUrgent || target.isClosed || !this.#mayLeaveSoon(line)) this.#move.stop();
     }
+    if (this.#diverged.hasCalls && !this.#move.isEscape)
+      for (const [call, error] of this.#diverged.takeAll()) this.#refuse(call, error);
     const isMoving = this.#move.target !== undefined;
     for (;;) {
       // Calls wait here and not in the wire, so that the client has one queue.
@@ -436,14 +455,30 @@ export class Link implements Disposable {
       const clients = decode(value) as number;
       const isUrgent = clients === clientsWhileBehind;
       if (!(isUrgent ? this.#mayLeaveSoon(this.#line!) : this.#mayLeave(this.#line!))) return;
-      void this.#move.start(
-        ({ welcome }) =>
-          welcome.node !== this.node &&
-          !new MissingFeatures(welcome.features).names.some((name) => Link.supports(this, name)) &&
-          welcome.clients < clients,
-        isUrgent,
-      );
+      void this.#move.start(({ welcome }) => this.#mayMoveTo(welcome) && welcome.clients < clients, isUrgent);
     }
+  }
+
+  #mayMoveTo(welcome: Welcome): boolean {
+    if (welcome.node === this.node || this.#diverged.avoids(welcome)) return false;
+    return !new MissingFeatures(welcome.features).names.some((name) => Link.supports(this, name));
+  }
+
+  /**
+   * Lets a call that a diverged node has refused wait for a move. A call that cannot be repeated waits too, so that its caller's
+   * next call goes to the other node. Returns false if the client stays.
+   */
+  #escape(call: OpenCall, error: Error): boolean {
+    const line = this.#line!;
+    this.#diverged.add(line.welcome.node);
+    if (!this.#move.isEscape) {
+      if (this.#options.isLocal || line.isPinned || !this.#diverged.admitsSearch()) return false;
+      void this.#move.escape(({ welcome }) => this.#mayMoveTo(welcome), line.tripMs);
+    }
+    if (hadNoEffect(error)) call.sendings--;
+    this.#calls.setAside(call);
+    this.#diverged.keep(call, error);
+    return true;
   }
 
   #onAnswer(call: OpenCall, message: Required<Message>): void {
@@ -453,14 +488,23 @@ export class Link implements Disposable {
     const value = error ? undefined : decode(message.value);
     const now = this.clock.now();
     const wasCutShort = !options.isPoll && now - call.sentAt > 0.9 * remoteLimits.callMsMax && now < deadline;
-    const mayRepeat = !options.isOnce || (error as { readonly mayCommit?: boolean })?.mayCommit === false;
-    if (error?.name === "TimeoutError" && wasCutShort && mayRepeat) return this.#calls.enqueue(call, now);
+    if (error?.name === "TimeoutError" && wasCutShort && mayRepeat(call, error))
+      return this.#calls.enqueue(call, now);
+    // This attempt may have had no effect, but an earlier one may have had.
+    const failure = error && options.isChange && sendings > 1 ? withMayCommit(error, true) : error;
+    if (isDivergence(failure) && this.#escape(call, failure)) return;
     this.#calls.delete(call);
     if (error === undefined) this.#calls.succeeded(call, now);
     else if (error.name === "TimeoutError" || error.name === "BusyError") this.#calls.missed(call, now);
-    if (error === undefined) return this.#waiting.answer(number, value);
-    // This attempt may have had no effect, but an earlier one may have had.
-    this.#waiting.refuse(number, options.isChange && sendings > 1 ? withMayCommit(error, true) : error);
+    if (failure) return this.#waiting.refuse(number, failure);
+    if (this.#diverged.hasCalls && isCommand(call)) this.#refuseOvertaken(call);
+    this.#waiting.answer(number, value);
+  }
+
+  /** If a node has recovered, the earlier commands that it has refused must not take effect after this one. */
+  #refuseOvertaken({ method, number }: OpenCall): void {
+    const isOvertaken = (one: OpenCall): boolean => one.method === method && one.number < number;
+    for (const [call, error] of this.#diverged.takeAll(isOvertaken)) this.#refuse(call, error);
   }
 
   #drop(problem: string): void {
@@ -473,6 +517,9 @@ export class Link implements Disposable {
   #leave(): void {
     const line = this.#line;
     if (line === undefined) return;
+    this.#diverged.left();
+    for (const [call, error] of this.#diverged.takeAll())
+      if (!mayRepeat(call, error)) this.#refuse(call, error);
     for (const call of this.#calls.all()) {
       if (!call.isSent || this.#withdraw(call) || !call.options.isOnce) continue;
       const message = `The connection has ended before the answer: ${this.#problem}. The call may have taken effect.`;
@@ -489,6 +536,7 @@ export class Link implements Disposable {
   /** Ends the link for good. Open and later calls fail with this error. */
   stop(error: Error): void {
     if (this.stopped.aborted) return;
+    this.#diverged.takeAll();
     for (const call of this.#calls.all()) {
       this.#withdraw(call);
       this.#calls.delete(call);
@@ -509,6 +557,11 @@ export class Link implements Disposable {
 }
 
 const mayCommit = ({ options, sendings }: OpenCall): boolean => options.isChange === true && sendings > 0;
+
+const hadNoEffect = (error: Error): boolean =>
+  (error as { readonly mayCommit?: boolean }).mayCommit === false;
+
+const mayRepeat = ({ options }: OpenCall, error: Error): boolean => !options.isOnce || hadNoEffect(error);
 
 /** Returns a copy of an error, because several calls may fail with it. */
 function withMayCommit(error: Error, mayCommit: boolean): Error {

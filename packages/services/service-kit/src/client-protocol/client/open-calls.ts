@@ -64,6 +64,8 @@ const countMax = 1_000_000;
 const bytesMax = 512 * 1024 * 1024;
 const numberMax = 0xffff_fffe;
 
+export const isCommand = ({ method }: OpenCall): boolean => method.endsWith(".propose");
+
 export const refusal = (waitedMs: number): Error => new BusyError(shedReason(waitedMs));
 
 /** The calls that wait for an answer, and the window of those that are sent. Polls and urgent calls are outside the window. */
@@ -100,9 +102,7 @@ export class OpenCalls {
 
   /** Resolves once the commands that are open now have ended. Serves one caller at a time. */
   async commandsEnded(): Promise<void> {
-    const left = new Set(
-      this.all().filter(({ method, options }) => method.endsWith(".propose") && !options.isBackground),
-    );
+    const left = new Set(this.all().filter((call) => isCommand(call) && !call.options.isBackground));
     if (left.size === 0) return;
     await new Promise<void>((resolve) => {
       this.#onDeleted = (call) => left.delete(call) && left.size === 0 && resolve();
@@ -179,6 +179,11 @@ export class OpenCalls {
   deadlineOf({ deadline, number, client, options: { timeLimit } }: OpenCall): number {
     const isRenewed = timeLimit?.isRenewed && client.changed < number;
     return isRenewed ? Math.max(deadline, client.changedAt + timeLimit.ms) : deadline;
+  }
+
+  /** Keeps a call that a node has refused open, without sending it. `enqueueAll` ends this. */
+  setAside(call: OpenCall): void {
+    this.#mark(call, false);
   }
 
   /** Lets a call wait to be sent, for the first time or again. */

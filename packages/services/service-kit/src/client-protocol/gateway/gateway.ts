@@ -19,6 +19,8 @@ export interface GatewayOptions {
   readonly limits?: Partial<GatewayLimits> | undefined;
   /** The memory that the running requests of all clients may take. Default: 1 GiB. */
   readonly memoryBytes?: number | undefined;
+  /** Whether a group on this node refuses calls with `DivergedError`. The node then counts as far behind, so no client moves to it. */
+  readonly isDiverged?: (() => boolean) | undefined;
 }
 
 /** A client pings more often than this, unless its process is frozen or its machine is gone. */
@@ -52,12 +54,15 @@ export class Gateway implements Disposable {
   #cancelSweep: Cancel | undefined;
   #gathering: Promise<void> | undefined;
 
-  constructor(host: Host, { services, limits, memoryBytes = 2 ** 30 }: GatewayOptions) {
+  constructor(
+    host: Host,
+    { services, limits, memoryBytes = 2 ** 30, isDiverged = () => false }: GatewayOptions,
+  ) {
     this.host = host;
     this.limits = { ...defaultLimits, ...limits };
     this.turns = new Turns(host.clock);
     this.memory = new RequestMemory(memoryBytes);
-    this.#spreader = new Spreader(host.clock);
+    this.#spreader = new Spreader(host.clock, isDiverged);
     this.#services = services;
     this.#unmeasure = host.measure("gateway", () => {
       const totals = Object.entries(this.counts).map(([name, count]) => [`${name}_total`, count]);
@@ -79,6 +84,11 @@ export class Gateway implements Disposable {
   /** Call it regularly. While the node is far behind, its clients move if they find a node that is not. */
   noteLag(isBehind: boolean): void {
     this.#spreader.noteLag(isBehind);
+  }
+
+  /** Call it repeatedly. While `isDiverged` holds, the clients move if they find a node that is neither diverged nor far behind. */
+  checkDivergence(): void {
+    this.#spreader.checkDivergence();
   }
 
   /** Like `dismiss`, but first answers the open changes, for up to `timeoutMs`. */

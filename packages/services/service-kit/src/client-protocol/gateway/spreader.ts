@@ -10,6 +10,8 @@ export interface Movable {
 const pauseMs = { first: 1_000, growth: 1.4, max: 120_000 };
 /** How many clients are asked in one round. */
 const askedCount = { min: 2, perMove: 4, max: 200 };
+/** All nodes may have diverged. So the pause between two requests to leave doubles while no client does. */
+const leavePauseMs = { first: 1_000, max: 30_000 };
 /** So few clients are no load. */
 const fewClients = 3;
 
@@ -19,15 +21,19 @@ const fewClients = 3;
  */
 export class Spreader {
   readonly #clock: Clock;
+  readonly #isDiverged: () => boolean;
   /** The client that was asked last is at the end. */
   readonly #clients: Set<Movable> = new Set();
   readonly #asked: WeakSet<Movable> = new WeakSet();
   #isBehind = false;
+  /** When the clients of a diverged node were last asked to leave. */
+  #askedToLeave: { readonly at: number; readonly pauseMs: number } | undefined;
   #moves = 0;
   #pauseMs = 0;
   #cancelRound: Cancel | undefined;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, isDiverged: () => boolean) {
+    this.#isDiverged = isDiverged;
     this.#clock = clock;
   }
 
@@ -37,15 +43,29 @@ export class Spreader {
 
   /** The number of clients that a visitor is told. */
   get claimed(): number {
-    return this.#isBehind ? clientsWhileBehind : this.size;
+    return this.#isBehind || this.#isDiverged() ? clientsWhileBehind : this.size;
   }
 
   /** While the node is behind, each call asks further clients to move. */
   noteLag(isBehind: boolean): void {
     this.#isBehind = isBehind;
-    if (isBehind)
-      for (const client of this.#next(Math.max(askedCount.max, this.size / 4)))
-        client.suggestMove(clientsWhileBehind);
+    if (isBehind) this.#sendAway();
+  }
+
+  /** While the node is diverged, asks further clients to move, unless it has done so recently. */
+  checkDivergence(): void {
+    const [now, last] = [this.#clock.now(), this.#askedToLeave];
+    if (this.size === 0 || !this.#isDiverged()) this.#askedToLeave = undefined;
+    else if (last === undefined || now >= last.at + last.pauseMs) {
+      const pauseMs = last ? Math.min(2 * last.pauseMs, leavePauseMs.max) : leavePauseMs.first;
+      this.#askedToLeave = { at: now, pauseMs };
+      this.#sendAway();
+    }
+  }
+
+  #sendAway(): void {
+    for (const client of this.#next(Math.max(askedCount.max, this.size / 4)))
+      client.suggestMove(clientsWhileBehind);
   }
 
   /** The clients whose turn it is to be asked. */
@@ -68,6 +88,7 @@ export class Spreader {
   }
 
   noteMove(client: Movable): void {
+    this.#askedToLeave &&= { ...this.#askedToLeave, pauseMs: leavePauseMs.first };
     if (!this.#asked.has(client)) return;
     this.#moves++;
     this.start();

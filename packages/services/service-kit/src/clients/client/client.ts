@@ -4,6 +4,7 @@ import { OptionError, refuseUnknown } from "@coterie/options";
 import type { Wait } from "@coterie/ports";
 import { RefusedError } from "@coterie/state-machine";
 import { InvalidInputError } from "../../blocks/jobs/input-schema.ts";
+import { isDivergence } from "../../client-protocol/client/diverged-nodes.ts";
 import { type CallOptions, Link } from "../../client-protocol/client/link.ts";
 import { decode, encode } from "../../client-protocol/frames.ts";
 import type { ClientServer, GroupTypes, Offer } from "../api.ts";
@@ -66,8 +67,8 @@ export interface Client<Server extends ClientServer = ClientServer> extends Asyn
   ): RemoteGroup<Named<OfferOf<Server>["groups"], Name>>;
   /**
    * Calls a method. By default, a call may take 10 seconds. Throws `InvalidInputError`, `AccessDeniedError`, `UnsupportedError`,
-   * `TimeoutError`, `BusyError`, `StoppedError`, `CallFailedError`, `OptionError`, the signal's reason, or a group's error that the
-   * method has thrown. `mayCommit` is false only if the call has had no effect.
+   * `TimeoutError`, `BusyError`, `StoppedError`, `DivergedError`, `CallFailedError`, `OptionError`, the signal's reason, or a
+   * group's error that the method has thrown. `mayCommit` is false only if the call has had no effect.
    */
   call<Name extends keyof OfferOf<Server>["methods"] & string>(
     method: Name,
@@ -111,7 +112,7 @@ async function send<Kind extends keyof Requests>(
   }
 }
 
-/** Only the nodes know whether a method is repeatable. So after a lost connection, the next node decides. */
+/** Only the nodes know whether a method is repeatable. So after a lost connection or a diverged node, the next node decides. */
 async function callMethod(link: Link, method: string, input: unknown, wait: Wait): Promise<unknown> {
   refuseUnknown("call", wait, waitNames);
   const deadline = new Deadline(link.clock, wait, defaultMs);
@@ -121,7 +122,9 @@ async function callMethod(link: Link, method: string, input: unknown, wait: Wait
   try {
     return (await send(link, "call", { method, input: sent, isRepeat: false }, first))!.result;
   } catch (lost) {
-    if (!(lost instanceof StoppedError) || link.stopped.aborted || wait.signal?.aborted) throw lost;
+    const hasLeft =
+      lost instanceof StoppedError || (isDivergence(lost as Error) && !Link.isOnDivergedNode(link));
+    if (!hasLeft || link.stopped.aborted || wait.signal?.aborted) throw lost;
     const again = { ...deadline.left, isChange: true };
     const outcome = await send(link, "call", { method, input: sent, isRepeat: true }, again).catch(
       (error: Error) => {
@@ -196,13 +199,15 @@ async function poll(
   // The process must also keep running during the pauses.
   const release = link.hold();
   try {
-    for (;;) {
+    for (let reason: string | undefined; ;) {
       try {
         return await send(link, "changes", request, { ...deadline.left, isPoll: true });
       } catch (error) {
         deadline.left.signal?.throwIfAborted();
         if (!(error instanceof TimeoutError || error instanceof BusyError)) throw error;
-        await deadline.pause(error.message);
+        // The last poll was cut short, so an earlier one knows more.
+        if (reason === undefined || link.clock.now() < deadline.at) reason = error.message;
+        await deadline.pause(reason);
       }
     }
   } finally {

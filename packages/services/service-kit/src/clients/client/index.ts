@@ -1,5 +1,5 @@
 // A client without a member's rights. This entry loads no code of the gateway.
-export type { Change } from "@coterie/log-engine";
+export { type Change, DivergedError } from "@coterie/log-engine";
 export { BusyError, StoppedError, TimeoutError } from "@coterie/node-kit";
 export { KeyReusedError, PositionLostError, RefusedError } from "@coterie/state-machine";
 export { InvalidInputError } from "../../blocks/jobs/input-schema.ts";

@@ -27,8 +27,8 @@ const fields: Record<keyof Requests, Fields> = {
   call: { method: name, input: anything, isRepeat: flag },
 };
 
-export function methodsOf(declaration: Declaration): Methods {
-  const served = new Served(declaration);
+export function methodsOf(declaration: Declaration, onDiverged: () => void): Methods {
+  const served = new Served(declaration, onDiverged);
   const methodOf = (kind: keyof Requests): Method => ({
     isPoll: kind === "changes",
     run: (sent, call) => served[kind](fieldsOf<never>("The request", sent, fields[kind]), call),
@@ -43,9 +43,9 @@ class Served {
   readonly #declared: Declaration;
   readonly #failures: Failures;
 
-  constructor(declared: Declaration) {
+  constructor(declared: Declaration, onDiverged: () => void) {
     this.#declared = declared;
-    this.#failures = new Failures(declared.host);
+    this.#failures = new Failures(declared.host, onDiverged);
   }
 
   async propose({ group: name, command, key }: Requests["propose"], call: Call): Reply {

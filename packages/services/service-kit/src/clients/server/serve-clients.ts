@@ -55,6 +55,8 @@ type MethodsOf<Schemas, Results> = {
 
 /** The memory that the running requests of all clients may take. */
 const memoryBytes = 256 * 1024 * 1024;
+/** Only a method's error shows that its group has diverged. That counts for longer than other nodes go on spreading their clients. */
+const divergedMs = 600_000;
 
 /**
  * Serves groups and methods to processes that have a token, but no member's rights. It closes by itself if the host fails. Throws
@@ -91,9 +93,14 @@ export async function serveClients(host: Host, options: object): Promise<ClientS
   };
 
   await using opening = new AsyncDisposableStack();
-  const methods = methodsOf(declaration);
-  const gateway = opening.use(
-    new Gateway(host, { services: { [service]: async () => methods }, memoryBytes }),
+  let divergedAt = Number.NEGATIVE_INFINITY;
+  const isDiverged = (): boolean => host.clock.now() < divergedAt + divergedMs;
+  const methods = methodsOf(declaration, () => {
+    divergedAt = host.clock.now();
+    gateway.checkDivergence();
+  });
+  const gateway: Gateway = opening.use(
+    new Gateway(host, { services: { [service]: async () => methods }, memoryBytes, isDiverged }),
   );
   const { url } = opening.use(await listen(gateway, accessOf));
   opening.defer(async () => {

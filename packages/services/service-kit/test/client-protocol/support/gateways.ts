@@ -4,7 +4,7 @@ import { Access, Gateway } from "../../../src/client-protocol/gateway/index.ts";
 import { carrierPair, Link } from "../../../src/client-protocol/index.ts";
 
 /** Gateways with the service `test`, and clients that connect to them in turn. A frame takes 1 ms. */
-export function gatewaysOf(methods, { count = 1, limits, memoryBytes, clock = new ManualClock() } = {}) {
+export function gatewaysOf(methods, { count = 1, clock = new ManualClock(), ...options } = {}) {
   const warnings = [];
   const gateways = Array.from({ length: count }, (_, i) => {
     const host = {
@@ -15,7 +15,7 @@ export function gatewaysOf(methods, { count = 1, limits, memoryBytes, clock = ne
       warn: (text) => warnings.push(text),
     };
     const open = async (gateway) => (typeof methods === "function" ? methods(gateway, i) : methods);
-    return new Gateway(host, { services: { test: open }, limits, memoryBytes });
+    return new Gateway(host, { services: { test: open }, ...options });
   });
   let clients = 0;
 
