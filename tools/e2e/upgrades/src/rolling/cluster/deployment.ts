@@ -71,8 +71,7 @@ export class ClusterDeployment implements Deployment {
   async check(): Promise<string> {
     const { length } = this.#ledger();
     await soon(() => assert.deepEqual(idleKinds(this.#ledger().slice(length)), []));
-    const areNodes = await Promise.all(this.#running.keys().map((name) => this.#checkHealth(name)));
-    assert.equal(areNodes.filter(Boolean).length, ids.length, "A node has no metrics of its health.");
+    await Promise.all(this.#running.keys().map((name) => this.#checkHealth(name)));
     for (const id of ids) {
       const { current } = (await this.#app(id).call("status")).clusterVersion;
       assert.equal(current, this.#version, "The cluster version has risen, which prevents a rollback.");
@@ -135,14 +134,11 @@ export class ClusterDeployment implements Deployment {
     assertQuiet(name, app.output());
   }
 
-  /** Resolves with whether the process runs a node. Of c and c2, only one does at a time. */
-  async #checkHealth(name: Name): Promise<boolean> {
+  async #checkHealth(name: Name): Promise<void> {
     const app = this.#app(name);
     const report = await app.call("health");
     assertQuiet(name, app.output());
-    const isNode = report.damage !== undefined;
-    if (isNode) assertHealthy(name, report);
-    return isNode;
+    if (places[name].node) assertHealthy(name, report);
   }
 
   /** Waits until the continuous backup has everything that is acknowledged now. */
