@@ -4,6 +4,7 @@ import { calmScenes, weekend } from "./absences/calm-scenes.ts";
 import { type Node, reader, realDayMs, type Settings, Violation } from "./absences/cluster.ts";
 import { allKeys } from "./absences/keys.ts";
 import { Operator, type Scene } from "./absences/operator.ts";
+import { selectiveFault } from "./absences/selective-scene.ts";
 import { wildScenes } from "./absences/wild-scenes.ts";
 
 /** A step of a plan is a scene. Its seed selects the scene, and all its nodes and calls. */
@@ -53,6 +54,12 @@ async function play(operator: Operator, { seed }: Step): Promise<void> {
   cluster.setClockError(0);
 }
 
+/** In a wild world, each step also has a scene with a selective fault. These scenes come last. */
+async function playSelective(operator: Operator, { seed }: Step): Promise<void> {
+  operator.callers.random = seededRandom(seed).fork("selective");
+  if (await selectiveFault(operator)) operator.cluster.stage.count("selective fault");
+}
+
 /** Each node reads all keys. Then they are deleted, and their tombstones must end. */
 async function end(operator: Operator): Promise<void> {
   const { cluster, callers } = operator;
@@ -72,7 +79,7 @@ async function end(operator: Operator): Promise<void> {
 }
 
 /**
- * Absences, backups and wrong clocks, within and beyond the life of tombstones: `npm run simulate -- dht-absences`. No removed
+ * Absences, backups, selective faults and wrong clocks, within and beyond the life of tombstones: `npm run simulate -- dht-absences`. No removed
  * value may return, no acknowledged value may vanish, and in a calm world, no node may stop.
  */
 export const suite: Suite<Node, Step> = {
@@ -118,7 +125,9 @@ export const suite: Suite<Node, Step> = {
         cluster.stage = stage;
         try {
           await begin(operator);
-          for (const step of steps) if ("call" in step) await play(operator, step.call as Step);
+          const calls = steps.flatMap((step) => ("call" in step ? (step.call as Step) : []));
+          for (const call of calls) await play(operator, call);
+          if (settings?.scenes === "wild") for (const call of calls) await playSelective(operator, call);
           await end(operator);
         } catch (error) {
           if (stage.stop()) return;

@@ -146,6 +146,22 @@ export const planted: readonly PlantedBug[] = [
     "dht-absences",
   ),
   bug(
+    "comparing-is-enough",
+    "counts an owner that has answered a comparison, although no entries could be exchanged with it",
+    "rebalancing/tombstone-collector.ts",
+    { find: "=== foundedAt && !round.unreachable.has(node))", replace: "=== foundedAt)" },
+    100,
+    "dht-absences",
+  ),
+  bug(
+    "horizon-without-values",
+    "adopts the horizon of a node whose values it could not fetch",
+    "rebalancing/tombstone-collector.ts",
+    { find: "round.unreachable.has(peer) || ", replace: "" },
+    100,
+    "dht-absences",
+  ),
+  bug(
     "all-owners-must-answer",
     "keeps tombstones forever if a member is dead",
     "rebalancing/tombstone-collector.ts",

@@ -3,6 +3,7 @@ import type { Stage, World } from "@coterie/simulation";
 import { AwayTooLongError, createDht, type DhtNode } from "../../src/index.ts";
 import { type Items, union } from "../calm/workload.ts";
 import { itemsInFolder } from "./folders.ts";
+import { type Loses, losing } from "./selective-faults.ts";
 
 export interface Settings {
   readonly scenes: "calm" | "wild";
@@ -52,6 +53,8 @@ export class Cluster {
   dead: NodeId | undefined;
   /** Whether links are cut, or so many nodes are omitted that a call may fail although the key's owners run. */
   isDegraded = false;
+  /** The selective fault, while there is one. */
+  loses: Loses | undefined;
   readonly story: string[] = [];
   /** The error that the clock of n1 gets before the next days pass. */
   nextErrorMs: number | undefined;
@@ -103,19 +106,22 @@ export class Cluster {
     const { kind, copies, members, tombstones, whenAwayTooLong } = this.settings;
     if (host.id === reader) return { items: await itemsInFolder(host, kind === "siblings") };
     try {
-      const table = await createDht<Items>(host, {
-        members: members === "list" ? this.listed : () => this.views.get(host.id) ?? this.listed,
-        copies,
-        bytesMax,
-        repairIntervalMs,
-        membersIntervalMs,
-        requestTimeoutMs: 30,
-        whenAwayTooLong: this.discarding.delete(host.id) ? "discard" : whenAwayTooLong,
-        ...(kind === "merge" && { merge: union }),
-        ...(kind === "siblings" && { siblings: true }),
-        ...(tombstones === "for an hour" && { keepDeletedMs: 10 * this.dayMs }),
-        ...(tombstones === "in little room" && { keepDeletedMs: Number.POSITIVE_INFINITY }),
-      });
+      const table = await createDht<Items>(
+        losing(host, (...sent) => this.loses?.(...sent) ?? false),
+        {
+          members: members === "list" ? this.listed : () => this.views.get(host.id) ?? this.listed,
+          copies,
+          bytesMax,
+          repairIntervalMs,
+          membersIntervalMs,
+          requestTimeoutMs: 30,
+          whenAwayTooLong: this.discarding.delete(host.id) ? "discard" : whenAwayTooLong,
+          ...(kind === "merge" && { merge: union }),
+          ...(kind === "siblings" && { siblings: true }),
+          ...(tombstones === "for an hour" && { keepDeletedMs: 10 * this.dayMs }),
+          ...(tombstones === "in little room" && { keepDeletedMs: Number.POSITIVE_INFINITY }),
+        },
+      );
       return { table };
     } catch (error) {
       if (error instanceof AwayTooLongError) return {};
