@@ -289,9 +289,9 @@ export interface ConsensusHandle<Command, Result, Query, Answer>
    */
   exportSnapshot(wait?: Wait): AsyncIterable<Uint8Array>;
   /**
-   * Ends a divergence in which no state has a majority: the other members replace theirs with this member's. Resolves once most
-   * voters have it, or at once if this member knows of no difference. Throws `TimeoutError`, `DivergedError` if another state has a
-   * majority, `WitnessError`, `StoppedError`, or the signal's reason.
+   * Ends a divergence: the other members replace their states with this member's. Resolves once most voters have it, or at once if
+   * this member knows of no difference. Throws `TimeoutError`, `WitnessError`, `StoppedError`, or the signal's reason. Throws
+   * `DivergedError` if another state has a majority, and this member has acknowledged no command that the others may lack.
    */
   chooseState(wait?: Wait): Promise<void>;
   /**

@@ -282,9 +282,10 @@ export class ChangedReplayError extends GroupError {
   override readonly name = "ChangedReplayError";
   /** Accepts this replay in all groups of the host, but no later change. */
   readonly token: string;
-  constructor(group: string, index: number, token: string) {
+  constructor(group: string, index: number, token: string, fields = "") {
+    const where = fields === "" ? "" : ` The difference is in ${fields}.`;
     super(
-      `The commands of group ${group} up to entry ${index} now give another state than before the restart, which would change acknowledged results. This member has stopped, and its data is unchanged. If you have edited apply, let it treat existing commands as before, and add a new command for the new behavior; see docs/changing.md of @coterie/raft. Otherwise, check that apply uses neither Date.now() (use at.time) nor Math.random(), and that no query changes the state. To go on with the other state, stop all members, and start each once with the environment variable COTERIE_ACCEPT_REPLAY=${token}, or with that value as the option acceptReplay. It covers all groups of this node. During development, set it to always, or delete the data folder.`,
+      `The commands of group ${group} up to entry ${index} now give another state than before the restart, which would change acknowledged results.${where} This member has stopped, and its data is unchanged. If you have edited apply, let it treat existing commands as before, and add a new command with a higher version for the new behavior; see docs/changing.md of @coterie/raft. Otherwise, check that apply uses neither Date.now() (use at.time) nor Math.random(), and that no query changes the state. To go on with the other state, stop all members, and start each once with the environment variable COTERIE_ACCEPT_REPLAY=${token}, or with that value as the option acceptReplay. It covers all groups of this node. During development, set it to always, or delete the data folder.`,
     );
     this.token = token;
   }

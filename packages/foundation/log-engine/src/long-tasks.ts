@@ -48,3 +48,8 @@ export async function* inPieces(chunks: AsyncIterable<Uint8Array>): AsyncIterabl
   for await (const chunk of chunks)
     for (let at = 0; at < chunk.length; at += pieceBytes) yield chunk.subarray(at, at + pieceBytes);
 }
+
+/** Copies the bytes, because they belong to the log, and the state machine may keep what it gets. */
+export async function* inOneChunk(bytes: Uint8Array): AsyncIterable<Uint8Array> {
+  yield new Uint8Array(bytes);
+}

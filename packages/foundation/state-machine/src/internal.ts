@@ -1,6 +1,14 @@
 export { atOnce, checkCallbacks, checkedVersion, commandBytes } from "./callbacks.ts";
 export { encodeCommandIn, Slabs } from "./command.ts";
-export { type DigestRequest, type DigestSteps, digestsAgree, type StateDigest } from "./digest.ts";
+export {
+  type DigestPart,
+  type DigestRequest,
+  type DigestSteps,
+  differingParts,
+  digestsAgree,
+  namesOf,
+  type StateDigest,
+} from "./digest.ts";
 export { inOnePiece } from "./replica.ts";
 export { reserveOf, reserveStartOf } from "./reserve.ts";
 export { isResultFailure, isThenable } from "./results.ts";
@@ -16,5 +24,7 @@ export {
 export { type ShardAccess, shardsKey, shardsOf } from "./service/shard-access.ts";
 export { sessionLimits } from "./sessions/session-limits.ts";
 export { mergeChanges } from "./sessions/session-records.ts";
-export { textHash } from "./simple/state-hash.ts";
+export { keysIn, textHash } from "./simple/state-hash.ts";
+export { type StateChange, StateImage } from "./simple/state-image.ts";
 export { beginSnapshot } from "./snapshots/snapshot-records.ts";
+export type { QueriedState } from "./state-machine.ts";

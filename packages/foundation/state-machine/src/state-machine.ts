@@ -27,6 +27,17 @@ export interface LogPosition {
 export type Urgency = "first" | "in-order";
 
 /**
+ * What a query could change. Each command and each restore gives a new such object.
+ * @internal
+ */
+export interface QueriedState {
+  readonly state: object;
+  /** Both end the snapshots that are still being encoded, because the state must not change under them. */
+  finishSnapshots(): void;
+  abandonSnapshots(error: Error): void;
+}
+
+/**
  * `apply` and `query` may return promises. TypeScript checks an implementation's result only against the second signature of each.
  * The other two keep the plain result for code that calls a synchronous state machine directly, or uses `ReturnType`.
  * All have the same type parameter, because TypeScript otherwise infers no parameter types in an object literal.
@@ -87,6 +98,16 @@ export interface StateMachine<Command, Result, Query = never, Answer = never>
    * @internal
    */
   defaultDigest?(request: DigestRequest): DigestSteps;
+  /**
+   * Undefined if this query runs no code of the user.
+   * @internal
+   */
+  queriedState?(query: Query): QueriedState | undefined;
+  /**
+   * A second state machine with the same code, in its initial state.
+   * @internal
+   */
+  twin?(): StateMachine<unknown, unknown, unknown, unknown>;
   /**
    * Whether a snapshot may be taken before it is due. A class that `stateMachine()` has replaced might not read it.
    * @internal

@@ -6,6 +6,7 @@ import "./simple/releases.cases.ts";
 import "./repairs.cases.ts";
 import "./sessions/replica.cases.ts";
 import "./simple/simple.cases.ts";
+import "./simple/state-image.cases.ts";
 import "./simple/large.cases.ts";
 import "./snapshot-records.cases.ts";
 import "./topics.cases.ts";

@@ -104,8 +104,16 @@ export type LogEffect =
   | { readonly type: "apply"; readonly entries: readonly Entry[] }
   /** Reads with this ticket may be served once `index` is applied. */
   | { readonly type: "read-ready"; readonly ticket: number; readonly index: number }
-  /** A member needs the latest snapshot; a member without a state only needs its position. Call `transferred` afterwards. */
-  | { readonly type: "transfer"; readonly to: NodeId; readonly stateless?: boolean }
+  /**
+   * A member needs a snapshot: the latest one, if that has the entry at `includes`. A member without a state only needs its position.
+   * Call `transferred` afterwards.
+   */
+  | {
+      readonly type: "transfer";
+      readonly to: NodeId;
+      readonly stateless?: boolean;
+      readonly includes?: number;
+    }
   /** Replace the state with this durable snapshot before any other entry is applied. Then call `applied` with its index. */
   | { readonly type: "restore"; readonly meta: SnapshotMeta }
   /** This member does not know whether these proposals were committed. `endsLater`: those that the core has not got yet fail too. */

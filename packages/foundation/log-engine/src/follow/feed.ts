@@ -103,6 +103,8 @@ export class Feed<Command, Result, Query, Answer> {
       : {
           ...common,
           ...(inner.defaultDigest && { defaultDigest: inner.defaultDigest.bind(inner) }),
+          ...(inner.queriedState && { queriedState: inner.queriedState.bind(inner) }),
+          ...(inner.twin && { twin: inner.twin.bind(inner) }),
           ...(inner.allowsEarlySnapshot && { allowsEarlySnapshot: inner.allowsEarlySnapshot.bind(inner) }),
           ...(inner.hasAddedFields && { hasAddedFields: inner.hasAddedFields.bind(inner) }),
           ...(inner.restoresWithoutFields && {

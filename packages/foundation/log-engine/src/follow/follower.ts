@@ -23,6 +23,7 @@ import {
 import { reserveInstance } from "../instances.ts";
 import { inTurns } from "../long-tasks.ts";
 import { StateGate } from "../node/applying/state-gate.ts";
+import { QueryWatch } from "../node/queries/query-watch.ts";
 import type { ProposeOptions, ReadOptions } from "../options.ts";
 import { Checks } from "../options.ts";
 import { refusalIn } from "../outsiders.ts";
@@ -125,6 +126,9 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
   readonly #wanted: Map<number, Position> = new Map();
   #waits = 0;
   readonly #gate: StateGate;
+  readonly #queries: QueryWatch<Query, Answer>;
+  /** Set once a query has changed the state, until a new copy has replaced it. */
+  #isSpoiled = false;
   /** The asynchronous command that is running. */
   #applying: Promise<unknown> | undefined;
   readonly #renewed: RenewedCalls<ForwardResponse>;
@@ -156,7 +160,12 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     const timedOut = (ms: number): Error =>
       new TimeoutError(inGroup("A read", group), ms, this.#members.leader, false);
     this.#gate = new StateGate({ host, group, timeoutMs, timedOut });
+    this.#queries = new QueryWatch(this.#machine, { host, group, spoiled: () => this.#spoil() });
     void this.#follow();
+  }
+
+  #spoil(): void {
+    [this.#isSpoiled, this.#applied] = [true, undefined];
   }
 
   /**
@@ -263,6 +272,8 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     // The state machine may have caught the error.
     if (transferError) throw transferError;
     this.#counts.copies++;
+    this.#isSpoiled = false;
+    this.#queries.replaced();
     this.#gate.unlock();
     this.#reach(index);
   }
@@ -404,8 +415,9 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
   }
 
   #reach(index: number): void {
-    this.#applied = index;
     this.#reached = index;
+    if (this.#isSpoiled) return;
+    this.#applied = index;
     for (const [number, wanted] of this.#wanted)
       if (this.#has(wanted)) {
         this.#wanted.delete(number);
@@ -470,7 +482,7 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     if (consistency === "stale" && maxStalenessMs === undefined)
       await this.#applies({ index: 0 }, wait, wait.timeoutMs ?? this.#timeoutMs);
     else await this.barrier(wait);
-    return this.#gate.read<Answer>(() => this.#machine.query(query), wait, began);
+    return this.#gate.read<Answer>(() => this.#queries.query(query), wait, began);
   }
 
   async barrier(wait: Wait = {}): Promise<void> {

@@ -4,7 +4,7 @@ import type { Replica } from "@coterie/state-machine";
 import { firstEntryHeadBytes } from "../core/bootstrap.ts";
 import { logStart, type Position, positionOf } from "../core/log.ts";
 import { type Entry, EntryKind, FirstEntry, type SnapshotSum } from "../gen/log.ts";
-import { inTurns } from "../long-tasks.ts";
+import { inOneChunk, inTurns } from "../long-tasks.ts";
 import type { LogErrors } from "../protocol.ts";
 import { saveExport } from "../snapshots/exported.ts";
 import type { GroupSnapshots } from "../snapshots/group-snapshots.ts";
@@ -217,9 +217,4 @@ export class FirstState {
 /** Whether a first entry lacks the state, because the state is large or the entry is an empty no-op of an old log. */
 export function lacksFirstState({ kind, data }: Entry): boolean {
   return kind === EntryKind.NOOP && data.length <= firstEntryHeadBytes;
-}
-
-async function* inOneChunk(bytes: Uint8Array): AsyncIterable<Uint8Array> {
-  // The bytes belong to the log, and the state machine may keep what it gets.
-  yield new Uint8Array(bytes);
 }

@@ -11,6 +11,7 @@ import { checkedIsMember, ofMembers } from "../outsiders.ts";
 import type { Protocol } from "../protocol.ts";
 import { nothing } from "../snapshots/witness.ts";
 import { warnOfFields } from "../warn.ts";
+import type { WatchedMachine } from "./queries/query-watch.ts";
 import type { MachineFields } from "./repair/initial-fields.ts";
 
 /** A group's opened folder, independent of its command type. */
@@ -54,7 +55,7 @@ export interface OpenedLog {
    */
   readonly isMember?: OpenedLog["options"]["isMember"];
   /** @internal */
-  readonly machineFields?: MachineFields | undefined;
+  readonly machineFields?: (MachineFields & WatchedMachine<never, unknown>) | undefined;
 }
 
 /** A group's opened folder and channel, from which a protocol creates its core. */

@@ -54,6 +54,8 @@ const retryMs = 1_000;
 const retriesMax = 10;
 /** The pause before the next attempt if this member cannot copy its state at the moment. */
 const soonMs = 100;
+/** The first pause after the disk had no room for a copy. */
+const fullDiskMs = 5_000;
 /** After this many attempts to copy the files of a state, a member makes an ordinary snapshot. */
 const fileAttemptsMax = 10;
 /** Each time a follower refuses a snapshot, the pause before the next attempt doubles, up to this value. */
@@ -72,6 +74,8 @@ export class Snapshots {
   readonly #queue: Map<NodeId, boolean> = new Map();
   /** For each member that repairs its state: the index that its snapshot must include. */
   readonly #floors: Map<NodeId, number> = new Map();
+  /** For each follower with an empty log: the same index. */
+  readonly #firstFloors: Map<NodeId, number> = new Map();
   /** A stored snapshot that must not be sent, because its file is damaged. */
   #unusable: ReadableSnapshot | null = null;
   /** How many times in a row each follower has refused a snapshot. */
@@ -86,6 +90,7 @@ export class Snapshots {
   readonly #formats: FileFormats;
   readonly #failures: SnapshotFailures;
   #fileAttempts = 0;
+  #copiesWithoutRoom = 0;
   #liveCopies = 0;
   /** The members whose live copy has not arrived. Their next copy is stored, so that its transfer can be continued. */
   readonly #triedLive: Set<NodeId> = new Set();
@@ -281,8 +286,12 @@ export class Snapshots {
     return this.#taking;
   }
 
-  /** Sends a follower the latest snapshot, unless a transfer is already in progress. `hasState` is false for a witness. */
-  send(to: NodeId, hasState: boolean): void {
+  /**
+   * Sends a follower the latest snapshot, unless a transfer is already in progress. `hasState` is false for a witness. If the latest
+   * snapshot lacks the entry at `includes`, a new one is taken.
+   */
+  send(to: NodeId, hasState: boolean, includes?: number): void {
+    if (includes !== undefined) this.#firstFloors.set(to, includes);
     const running = this.#senders.get(to);
     // The member has returned in another role. The core asks again once the useless transfer has ended.
     if (running && running.hasState !== hasState) running.sender.stop();
@@ -300,7 +309,8 @@ export class Snapshots {
 
   #latestServes(to: NodeId): boolean {
     const { latest } = this.#store;
-    const floor = Math.max(this.#floors.get(to) ?? 1, this.#parts.core.inspection.log.base.index);
+    const { base } = this.#parts.core.inspection.log;
+    const floor = Math.max(this.#floors.get(to) ?? 1, this.#firstFloors.get(to) ?? 0, base.index);
     if (latest === null || latest === this.#unusable) return false;
     return latest.meta.index >= floor && this.#formats.accepts(to, latest.meta);
   }
@@ -336,7 +346,10 @@ export class Snapshots {
         `This node has written a new snapshot of group ${this.#opened.options.group}.`,
       );
     }
-    if (isServed) return this.#sendNext();
+    if (isServed) {
+      this.#copiesWithoutRoom = 0;
+      return this.#sendNext();
+    }
     const waiting = [...this.#queue.keys()];
     this.#queue.clear();
     for (const to of waiting) this.#failIn(to, pauseMs);
@@ -355,9 +368,9 @@ export class Snapshots {
     }
     // If this error stopped the node, one follower would stop each leader in turn.
     this.#host.warn(
-      `Another member needs a copy of the state of group ${this.#opened.options.group}, but this node's disk has no room for the copy. The node tries again in a minute. ${errorText(error)}`,
+      `Another member needs a copy of the state of group ${this.#opened.options.group}, but this node's disk has no room for the copy. The node tries again, after pauses of up to a minute. ${errorText(error)}`,
     );
-    return pauseMsMax;
+    return Math.min(fullDiskMs * 2 ** this.#copiesWithoutRoom++, pauseMsMax);
   }
 
   /** Copies the files if all waiting members can install them. Resolves with false if no copy is possible now. */
@@ -495,6 +508,7 @@ export class Snapshots {
 
   #transferred(to: NodeId, index: number | null): void {
     this.#floors.delete(to);
+    this.#firstFloors.delete(to);
     this.#formats.forget(to);
     this.#parts.core.transferred(to, index, this.#host.clock.now());
     this.#parts.touch();
@@ -510,6 +524,7 @@ export class Snapshots {
 
   /** Called when this member no longer leads. Transfers for a repair continue, because any member may send them. */
   stopSending(): void {
+    this.#firstFloors.clear();
     for (const to of this.#queue.keys()) if (!this.#floors.has(to)) this.#queue.delete(to);
     for (const to of this.#pausing.keys()) this.#floors.delete(to);
     for (const cancel of this.#pausing.values()) cancel();

@@ -16,6 +16,8 @@ export interface SnapshotPolicyParts {
   /** Called when the state up to this index is durable, in a snapshot or on disk. */
   readonly taken: (index: number) => void;
   readonly failed: (error: Error) => void;
+  /** Whether a snapshot should wait, unless it is due to the size of the log or was asked for. */
+  readonly shouldWait?: () => boolean;
 }
 
 /**
@@ -25,8 +27,10 @@ export interface SnapshotPolicyParts {
 const bytesPerEntry = 256;
 /** While a snapshot is taken, the log may grow by at least this much. */
 const headroomBytesMin = 8 * 2 ** 20;
-/** A sole member takes a last snapshot if its state and its log are smaller than this. */
-const lastBytesMax = 8 * 2 ** 20;
+/** A sole member takes an early snapshot if its state and its later entries are smaller than this. */
+const earlyBytesMax = 8 * 2 ** 20;
+/** It does so after this time without a command, and writes at most this much on average. */
+const [quietMs, quietBytesPerMs] = [500, 100];
 /** The pause after a snapshot for which the disk had no room. */
 const fullDiskMs = 2_000;
 
@@ -40,6 +44,9 @@ export class SnapshotPolicy {
   readonly #failures: SnapshotFailures;
   /** Set during the pause after the state machine has failed to make a snapshot. */
   #cancelRetry: Cancel | undefined;
+  #cancelQuiet: Cancel | undefined;
+  #lastCommand = 0;
+  #quietAt = Number.NEGATIVE_INFINITY;
   #closed = false;
   /** A snapshot is due as soon as it can include this index. */
   #hurried = 0;
@@ -122,7 +129,7 @@ export class SnapshotPolicy {
     if (this.#closed || applier.isRestoring) return;
     // A new leader may have sent entries instead of the rest of a copy.
     if (replica.isOnDisk && durable.snapshots.isWriting) snapshots.abandonStale();
-    if (!this.#logIsLong(applier.position.index)) return;
+    if (!this.#logIsLong(applier.position.index)) return this.#takeWhenQuiet();
     if (replica.isOnDisk) return this.#beginMark();
     if (durable.snapshots.isWriting) return snapshots.abandonStale();
     if (this.#noRoom && this.#opened.host.clock.now() < this.#noRoom.retryAt) return;
@@ -253,6 +260,7 @@ export class SnapshotPolicy {
     this.#isShedding = false;
     this.#noRoom = undefined;
     this.#parts.taken(index);
+    this.#takeWhenQuiet();
   }
 
   #compact(index: number, keepsTrail: boolean): void {
@@ -280,7 +288,8 @@ export class SnapshotPolicy {
     const from = this.index;
     const stateBytes = this.#stateBytes;
     const entries = options.snapshotEntries ?? Math.max(limits.snapshotEntries, stateBytes / bytesPerEntry);
-    if (index - from >= entries || (from < this.#hurried && index >= this.#hurried)) return true;
+    if (index - from >= entries && !this.#parts.shouldWait?.()) return true;
+    if (from < this.#hurried && index >= this.#hurried) return true;
     if (index >= from && durable.snapshots.latest === this.#damaged) return true;
     // The next release needs a snapshot that lists the fields, to tell its new ones from deleted ones.
     // A new member needs one with the limits of old sessions.
@@ -294,19 +303,42 @@ export class SnapshotPolicy {
   }
 
   /**
-   * Called when a member has closed between two entries. A sole member replaces its log with a snapshot, so that an edit of `apply`
-   * affects only later commands. Among several members, that would hide the edit until their states differ.
+   * A sole member takes a snapshot early, so that an edit of `apply` affects only later commands. Among several members, that would
+   * hide the edit until their states differ.
    */
-  async takeLast(): Promise<void> {
-    const { replica, durable, machineFields } = this.#opened;
+  get #takesEarly(): boolean {
+    const { machineFields } = this.#opened;
     const { log, members } = this.#parts.core.inspection as Partial<LeaderInspection>;
-    const { index, term, time } = this.#parts.applier.position;
-    if (!log || members?.all.length !== 1 || !machineFields?.allowsEarlySnapshot?.()) return;
-    if (index <= this.index || index > log.lastIndex || durable.snapshots.needed) return;
-    if (this.#stateBytes + log.bytesBetween(log.base.index, index) > lastBytesMax) return;
+    const { index } = this.#parts.applier.position;
+    if (!log || members?.all.length !== 1 || !machineFields?.allowsEarlySnapshot?.()) return false;
+    if (this.#lastCommand <= this.index || index > log.lastIndex || this.index < log.base.index) return false;
+    return this.#stateBytes + log.bytesBetween(this.index, index) <= earlyBytesMax;
+  }
+
+  /** Called after each command. */
+  commanded(index: number): void {
+    this.#lastCommand = index;
+  }
+
+  #takeWhenQuiet(): void {
+    if (this.#cancelQuiet || !this.#takesEarly) return;
+    const { clock } = this.#opened.host;
+    const seen = this.#lastCommand;
+    const restsUntil = this.#quietAt + this.#stateBytes / quietBytesPerMs;
+    this.#cancelQuiet = clock.wake(Math.max(clock.now() + quietMs, restsUntil), () => {
+      this.#cancelQuiet = undefined;
+      if (seen !== this.#lastCommand || !this.#takesEarly) return this.#takeWhenQuiet();
+      this.#quietAt = clock.now();
+      this.hurry(seen);
+    });
+  }
+
+  /** Called when a member has closed between two entries. */
+  async takeLast(): Promise<void> {
+    const { replica, durable } = this.#opened;
+    if (!this.#takesEarly || durable.snapshots.needed) return;
     try {
       await durable.snapshots.write(this.#meta(), replica.snapshot());
-      await durable.journal.persist([{ record: { $case: "compacted", value: { index, term, time } } }]);
     } catch {
       // The log has all commands, and the next start checks their replay.
     }
@@ -321,6 +353,7 @@ export class SnapshotPolicy {
   async close(): Promise<void> {
     this.#closed = true;
     this.#cancelRetry?.();
+    this.#cancelQuiet?.();
     await (diskRoomOf(this.#opened.host)?.unlessStuck(this.#marking) ?? this.#marking);
   }
 }

@@ -207,6 +207,8 @@ export abstract class ReplicationState {
   commit: number;
   /** The last entry that was passed to the state machine. */
   lastApplied: Position;
+  /** The last command among those entries, or the position of a later snapshot. Stays 0 without the option `founding`. */
+  lastCommand: number;
   /** Whether the state machine is still applying the last slice. */
   applying = false;
   /** While a slice is being applied: the index before it. */
@@ -345,6 +347,7 @@ export abstract class ReplicationState {
     // Entries are only applied once they are committed.
     this.commit = Math.max(recovered.snapshot.index, recovered.applied.index);
     this.lastApplied = recovered.applied;
+    this.lastCommand = options.founding ? recovered.applied.index : 0;
     this.reader = new LogReader(options.id);
     // The ids of proposals and reads must differ from the ids that earlier processes of this node used. The epoch distinguishes
     // the processes on one disk, and a random part distinguishes the disks.

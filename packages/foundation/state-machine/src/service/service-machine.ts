@@ -1,9 +1,9 @@
 // The state machine of a service. It stores idempotency keys, prepared transactions and events next to the user's state, so that
-// snapshots, digests and moves cover them.
+// snapshots and moves cover them.
 import { OptionError, refuseAsync } from "@coterie/options";
 import { atOnce } from "../callbacks.ts";
 import { isThenable } from "../results.ts";
-import { copy, type Parts, stateMachine } from "../simple/simple.ts";
+import { copy, type Parts, type Wrapping, wrappingMachine } from "../simple/simple.ts";
 import type { LogPosition, StateMachine } from "../state-machine.ts";
 import { serviceCommands, serviceOutcomes } from "./codecs.ts";
 import { addEvent, emptyFeed, eventsAfter, type Feed, lastPosition } from "./feed.ts";
@@ -24,11 +24,26 @@ interface State {
   readonly feed: Feed;
 }
 
+/**
+ * A release may change refusals, results and the content of events, so digests only count the keys and events. Their numbers must
+ * stay, because a consumer's position counts events.
+ */
+const wrapping: Wrapping<State, ServiceQuery> = {
+  userField: "state",
+  hashed: ({ state, keys, prepared, feed }) => ({
+    state,
+    "the number of idempotency keys": keys.stored.size,
+    "the number of events": lastPosition(feed),
+    "the prepared transactions": prepared,
+  }),
+  reachesUser: ({ op }) => op === "read",
+};
+
 /** `machine` must be a result of `stateMachine`. `onEvent` is called for each new event. Throws `OptionError`. */
 export function serviceMachine(machine: object, onEvent: () => void = () => {}): ServiceMachine {
   const user = definitionOf(machine);
   const { initial, version = 0, versionOf, urgencyOf, digest } = user;
-  return stateMachine<State, ServiceCommand, ServiceOutcome, ServiceQuery, unknown>({
+  const parts: Parts<State, ServiceCommand, ServiceOutcome, ServiceQuery, unknown> = {
     initial: () => ({
       [serviceMark]: 1,
       state: typeof initial === "function" ? initial() : initial,
@@ -56,7 +71,8 @@ export function serviceMachine(machine: object, onEvent: () => void = () => {}):
       digest: ({ state, keys, prepared, feed }) =>
         `${atOnce("digest", digest(state))} ${keys.stored.size} ${prepared.size} ${lastPosition(feed)}`,
     }),
-  });
+  };
+  return wrappingMachine(parts, wrapping);
 }
 
 function definitionOf(machine: object): Definition {

@@ -34,6 +34,13 @@ export class LazySnapshot implements Iterable<Uint8Array> {
     }
   }
 
+  /** Lets the reader fail, unless the state is encoded already. */
+  abandon(error: Error): void {
+    if (this.isDetached) return;
+    this.#failure = { error };
+    this.#steps = undefined;
+  }
+
   *[Symbol.iterator](): Generator<Uint8Array, void> {
     try {
       for (;;) {

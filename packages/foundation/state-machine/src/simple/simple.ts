@@ -3,7 +3,7 @@ import type { DigestRequest, DigestSteps } from "../digest.ts";
 import { OptionError } from "../errors.ts";
 import { asResultFailure, isThenable } from "../results.ts";
 import { otherKind, serviceMark } from "../service/mark.ts";
-import type { ByteCodec, LogPosition, StateMachine, Urgency } from "../state-machine.ts";
+import type { ByteCodec, LogPosition, QueriedState, StateMachine, Urgency } from "../state-machine.ts";
 import { piecesOf, values } from "../values/values.ts";
 import {
   addNewFields,
@@ -124,6 +124,24 @@ export function stateMachine<
   return new Simple(parts);
 }
 
+/** How a service stores its own records next to the user's state. */
+export interface Wrapping<State, Query> {
+  /** The field that holds the user's state. */
+  readonly userField: keyof State & string;
+  /** What the default digest covers. The names of the other fields describe them in messages. */
+  readonly hashed: (state: State) => object;
+  /** Whether a query calls the user's `query`. */
+  readonly reachesUser: (query: Query) => boolean;
+}
+
+/** Like `stateMachine`, for a state that contains the user's. */
+export function wrappingMachine<State extends object, Command, Result, Query, Answer>(
+  parts: Parts<State, Command, Result, Query, Answer>,
+  wrapping: Wrapping<State, Query>,
+): StateMachine<Command, Result, Query, Answer> {
+  return new Simple(parts, wrapping);
+}
+
 /** A group that is no service has no change feed. */
 const discard: Emit<unknown> = () => {};
 
@@ -152,6 +170,7 @@ class Simple<State extends object, Command, Result, Query, Answer>
   readonly urgencyOf?: (command: Command) => Urgency | undefined;
   readonly digest?: () => string | number;
   readonly #parts: Parts<State, Command, Result, Query, Answer, unknown>;
+  readonly #wrapping: Wrapping<State, Query> | undefined;
   readonly defaultDigest?: (request: DigestRequest) => DigestSteps;
   readonly restoresInPieces = true;
   readonly #initial: readonly Uint8Array[];
@@ -170,13 +189,20 @@ class Simple<State extends object, Command, Result, Query, Answer>
   #current: State | undefined;
   /** Snapshots that may still have to encode a part of the state. */
   #unfinished: LazySnapshot[] = [];
+  /** The initial state, if a restore has added fields. */
+  #addedFrom: State | undefined;
+  #queried: QueriedState | undefined;
   #lastCommand: Command | undefined;
   #lastIndex: number | undefined;
   /** The number of applied commands; Infinity when the state is no longer checked. */
   #applied = 0;
 
-  constructor(parts: Parts<State, Command, Result, Query, Answer, unknown>) {
+  constructor(
+    parts: Parts<State, Command, Result, Query, Answer, unknown>,
+    wrapping?: Wrapping<State, Query>,
+  ) {
     this.#parts = parts;
+    this.#wrapping = wrapping;
     const { version = 0, versionOf, urgencyOf, digest } = parts;
     this.version = version;
     if (versionOf) this.versionOf = versionOf;
@@ -197,7 +223,8 @@ class Simple<State extends object, Command, Result, Query, Answer>
     const initialFields = textHash(noteOf(this.#fields));
     this.#hashes = { initialFields, knownFields: initialFields };
     if (digest) return;
-    this.defaultDigest = (request) => this.#hash(`${version} ${initialFields}`, request);
+    const own = wrapping ? fieldsOf(wrapping.hashed(this.#state)) : this.#fields;
+    this.defaultDigest = (request) => this.#hash(`${version} ${initialFields}`, own, request);
   }
 
   /** A service builds its own state machine from these options. */
@@ -216,7 +243,11 @@ class Simple<State extends object, Command, Result, Query, Answer>
       throw new OptionError(
         `The result of stateMachine has got its own ${added.join(" and ")}. ${snapshotAdvice}`,
       );
-    return new Simple(this.#parts);
+    return new Simple(this.#parts, this.#wrapping);
+  }
+
+  twin(): StateMachine<unknown, unknown, unknown, unknown> {
+    return new Simple(this.#parts, this.#wrapping);
   }
 
   get #state(): State {
@@ -234,6 +265,7 @@ class Simple<State extends object, Command, Result, Query, Answer>
 
   apply(command: Command, at: LogPosition): Result | Promise<Result> {
     while (!this.prepareApply());
+    this.#queried = undefined;
     this.#lastCommand = command;
     // Unit tests in JavaScript often pass no position.
     this.#lastIndex = at?.index;
@@ -250,11 +282,13 @@ class Simple<State extends object, Command, Result, Query, Answer>
     }
   };
 
-  *#hash(release: string, { sampleAt, like }: DigestRequest): DigestSteps {
+  *#hash(release: string, own: Fields, { sampleAt, like }: DigestRequest): DigestSteps {
     if (sampleAt !== undefined && sampleAt !== this.#lastIndex) return undefined;
     const sample = sampleAt === undefined ? undefined : sampleAfter(sampleAt, this.#lastCommand);
-    const origins = { own: this.#fields, foreign: this.#foreign, added: this.#added };
-    return yield* digestOf(this.#state, origins, release, sample, like);
+    const value = this.#wrapping?.hashed(this.#state) ?? this.#state;
+    const fields = { own, foreign: this.#foreign, added: this.#added };
+    const { userField } = this.#wrapping ?? {};
+    return yield* digestOf({ value, initial: this.#addedFrom, ...fields, release, userField }, sample, like);
   }
 
   /** Checks the state after the first, second, fourth, eighth command and so on, so that mistakes are found early. */
@@ -270,6 +304,21 @@ class Simple<State extends object, Command, Result, Query, Answer>
       throw new TypeError("This state machine cannot be queried: pass query to stateMachine.");
     const answer = ask(this.#state, query);
     return isThenable(answer) ? Promise.resolve(answer).then(copy) : copy(answer);
+  }
+
+  queriedState(query: Query): QueriedState | undefined {
+    const wrapping = this.#wrapping;
+    if (wrapping?.reachesUser(query) === false) return undefined;
+    this.#queried ??= {
+      state: wrapping ? (this.#state[wrapping.userField] as object) : this.#state,
+      finishSnapshots: () => {
+        while (!this.prepareApply());
+      },
+      abandonSnapshots: (error) => {
+        for (const snapshot of this.#unfinished.splice(0)) snapshot.abandon(error);
+      },
+    };
+    return this.#queried;
   }
 
   hasAddedFields(): boolean {
@@ -306,6 +355,7 @@ class Simple<State extends object, Command, Result, Query, Answer>
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     // There may be no room for two states. The old one no longer changes, so its snapshots can take their time.
     this.#current = undefined;
+    this.#queried = undefined;
     this.#unfinished = [];
     const { state, noted, isJson } = await readState(chunks);
     const initial = stateFrom(this.#initial);
@@ -317,6 +367,8 @@ class Simple<State extends object, Command, Result, Query, Answer>
       ? addNewFields(state, initial, this.#fields, noted)
       : missingFields(state, this.#fields);
     this.#added = noted ? foreignFields(this.#fields, noted) : noFields;
+    // The state shares the added values with `initial`.
+    this.#addedFrom = this.#added.size > 0 ? (stateFrom(this.#initial) as State) : undefined;
     this.#wasJson = isJson && Object.keys(state).length > 0;
     if (!noted && isPlain(state)) this.#restoresWithoutFields++;
     this.#prefersJson = !noted && isJson;

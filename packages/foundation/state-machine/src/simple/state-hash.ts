@@ -28,23 +28,34 @@ export interface Sample {
   readonly keys: ReadonlySet<string | number>;
 }
 
-/** The keys are the strings and numbers of the command. */
 export function sampleAfter(index: number, command: unknown): Sample {
+  return { index, keys: keysIn(index, command) };
+}
+
+/** The first strings and numbers in a command or a query. */
+export function keysIn(...found: unknown[]): Set<string | number> {
   const keys = new Set<string | number>();
-  const found: unknown[] = [index, command];
   for (const value of found)
     if (typeof value === "string" || typeof value === "number") keys.add(value);
     else if (Array.isArray(value) || isPlain(value))
       found.push(...(Array.isArray(value) ? value : Object.values(value)).slice(0, picksMax - found.length));
-  return { index, keys };
+  return keys;
 }
 
 /** Undefined if the object has too many keys for this budget, or had them when it was last listed. */
 export function listedKeys(object: object, budget: number): string[] | undefined {
-  const limit = Math.min(keysMax, small + keysPerValue * budget);
-  if ((keyCounts.get(object) ?? 0) > limit) return undefined;
+  return listedKeysUpTo(object, Math.min(keysMax, small + keysPerValue * budget), keyCounts);
+}
+
+/** `counts` remembers how many keys the larger objects had, because they can only be counted by listing them. */
+export function listedKeysUpTo(
+  object: object,
+  limit: number,
+  counts: WeakMap<object, number>,
+): string[] | undefined {
+  if ((counts.get(object) ?? 0) > limit) return undefined;
   const keys = Object.keys(object);
-  if (keys.length > small || keyCounts.has(object)) keyCounts.set(object, keys.length);
+  if (keys.length > small || counts.has(object)) counts.set(object, keys.length);
   return keys.length <= limit ? keys : undefined;
 }
 

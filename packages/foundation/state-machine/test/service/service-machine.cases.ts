@@ -1,7 +1,7 @@
 import { OptionError } from "@coterie/options";
 import test from "ava";
 import { json, stateMachine, values } from "../../src/index.ts";
-import { fingerprintOf, serviceMachine } from "../../src/internal.ts";
+import { differingParts, fingerprintOf, namesOf, serviceMachine } from "../../src/internal.ts";
 
 const stock = stateMachine({
   initial: { left: 10, log: [] },
@@ -208,4 +208,27 @@ test("service: a refusal that only another transaction causes is not stored", (t
   );
   run({ op: "abort", id: "t" });
   t.deepEqual([take(5, "a").is, prepare("u", [5], "b").is], ["applied", "prepared"]);
+});
+
+test("a service's digest ignores wording, results and the content of events, but not their number", (t) => {
+  const digestOf = ({ reason = "sold-out", more = {}, events = 1, fee = 0 }) => {
+    const { machine, run } = service(
+      stateMachine({
+        initial: { left: 10 },
+        check: (state, take) => (take > state.left ? reason : undefined),
+        apply(state, take, _at, emit) {
+          state.left -= take + fee;
+          for (let i = 0; i < events; i++) emit({ take, ...more });
+          return { take, ...more };
+        },
+      }),
+    );
+    for (const take of [3, 20]) run({ op: "apply", command: take, key: [`k${take}`, take] });
+    return machine.defaultDigest({}).next().value;
+  };
+  const changes = [{ reason: "none left" }, { more: { note: 1 } }, { events: 2 }, { fee: 1 }];
+  t.deepEqual(
+    changes.map((change) => namesOf(differingParts(digestOf(change), digestOf({})))),
+    ["", "", "the number of events", "state.left"],
+  );
 });

@@ -1,6 +1,6 @@
 import test from "ava";
 import { stateMachine, values } from "../../src/index.ts";
-import { digestsAgree } from "../../src/internal.ts";
+import { differingParts, digestsAgree, namesOf } from "../../src/internal.ts";
 
 /** Its commands are functions, or objects with a function `change`. */
 const release = (initial, version = 0) =>
@@ -52,8 +52,8 @@ test("a rollback keeps a later release's fields and deletions, and its digest ig
   upgraded.apply((state) => state.kept++ && delete state.deleted, at);
   const back = await restored(saved(upgraded), { a: 1 });
   const first = digestOf(release({ a: 1 }));
-  t.deepEqual([digestOf(back).scheme, digestsAgree(digestOf(back), first)], [first.scheme, true]);
-  t.not(digestOf(upgraded).scheme, first.scheme);
+  t.deepEqual([digestOf(back).release, digestsAgree(digestOf(back), first)], [first.release, true]);
+  t.not(digestOf(upgraded).release, first.release);
   t.deepEqual((await restored(saved(back), { ...second, a: 9 })).query(), { a: 1, kept: 2 });
 });
 
@@ -74,7 +74,7 @@ test("a restore names the fields that it adds, and adds none to a snapshot of re
     }
 });
 
-test("a replay by another release agrees if it only adds fields, and differs if it changes data", async (t) => {
+test("a replay by another release agrees if it only adds fields, and names the data that it changes", async (t) => {
   const rows = Object.fromEntries(Array.from({ length: 100 }, (_, i) => [`row${i}`, i]));
   const first = { balance: 0, settings: {}, stats: { count: 0 }, rows };
   const second = { ...first, fees: 0, settings: { theme: "dark" }, rows: { ...rows, more: 1 } };
@@ -86,18 +86,40 @@ test("a replay by another release agrees if it only adds fields, and differs if 
     return digestOf(machine, sampleAt, like);
   };
   for (const sampleAt of [undefined, 7])
-    for (const [one, other, changes, isSame] of [
-      [first, second, [], true],
-      [second, first, [], true],
-      [first, first, [(state) => (state.total ??= 5), (state) => (state.stats.sum ??= 5)], true],
-      [first, second, [(state) => state.balance++], false],
-      [second, first, [(state) => state.stats.count++], false],
-      [first, second, [(state) => state.settings.last++], false],
-      [first, first, [(state) => (state.settings.other = 1)], false],
+    for (const [one, other, changes, names] of [
+      [first, second, [], ""],
+      [second, first, [], ""],
+      [first, first, [(state) => (state.total ??= 5), (state) => (state.stats.sum ??= 5)], ""],
+      [first, second, [(state) => state.balance++], "state.balance"],
+      [second, first, [(state) => state.stats.count++], "state.stats.count"],
+      [first, second, [(state) => state.settings.last++], "state.settings"],
+      [first, first, [(state) => (state.settings.other = 1)], "state.settings"],
+      [first, second, [(state) => state.fees++], "state.fees"],
+      [first, second, [(state) => (state.settings.theme = "light")], "state.settings"],
     ]) {
       const before = await replay(one, [deposit], sampleAt);
       const after = await replay(other, [deposit, ...changes], sampleAt, before);
-      t.deepEqual([after.replayScheme, digestsAgree(before, after)], [before.replayScheme, isSame]);
+      const found = namesOf(differingParts(after, before, true));
+      t.deepEqual([after.replayScheme, found], [before.replayScheme, names]);
+    }
+});
+
+test("members of two releases agree on added fields and rows, and only the later one sees that it has written a new field", async (t) => {
+  const rows = Object.fromEntries(Array.from({ length: 100 }, (_, i) => [`row${i}`, i]));
+  const first = { balance: 0, settings: {}, rows };
+  const second = { ...first, fees: 0, settings: { theme: "dark" }, rows: { ...rows, more: 1 } };
+  const old = release(first);
+  old.apply((state) => state.balance++, at);
+  for (const base of [first, second])
+    for (const [change, here, there] of [
+      [() => {}, true, true],
+      [(state) => state.balance++, false, false],
+      [(state) => state.fees++, base === second, true],
+    ]) {
+      const machine = await restored(saved(release(base)), second);
+      machine.apply((state) => [state.balance++, change(state)], at);
+      const [own, sent] = [digestOf(machine), digestOf(old)];
+      t.deepEqual([digestsAgree(own, sent), digestsAgree(sent, own)], [here, there]);
     }
 });
 

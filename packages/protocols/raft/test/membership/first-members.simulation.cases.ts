@@ -151,7 +151,7 @@ test("if two members disagree, the one that cannot be elected stops, and the oth
 });
 
 test("members that joined later learn the first members from the log or a snapshot, and know them after a restart", async (t) => {
-  for (const entries of [3, 60]) {
+  for (const entries of [0, 60]) {
     const group = new Group(5, { n5: { voters: ["n5"] } });
     const { world } = group;
     await world.until(() => group.leads("n5"), 20_000);

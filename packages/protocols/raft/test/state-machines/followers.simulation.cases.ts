@@ -77,3 +77,31 @@ test("a follower on a thin link needs one copy, although the check of its versio
   });
   t.deepEqual(found, [100_000, 0]);
 });
+
+test("a follower undoes a query's change, or takes a new copy if the changed list is large", async (t) => {
+  for (const [length, copies] of [
+    [10, 1],
+    [70_000, 2],
+  ]) {
+    const list = stateMachine({
+      initial: { list: [] },
+      apply: (state) => void Object.assign(state, { list: Array.from({ length }, (_, i) => i) }),
+      query: (state, reverses) => (reverses ? state.list.reverse() : state.list)[0],
+    });
+    const options = { group: "g", stateMachine: list };
+    const world = new World({
+      seed: 1,
+      nodes: ["a", "f"],
+      start: async (host) =>
+        host.id === "f"
+          ? { log: followLog(host, { ...options, members: ["a"] }) }
+          : openFollowed(host, createRaft, { ...options, voters: ["a"] }),
+    });
+    await world.call("f", ({ log }) => log.propose(null));
+    const answers = [];
+    for (const reverses of [true, false, true, false])
+      answers.push(await world.call("f", ({ log }) => log.read(reverses)));
+    t.deepEqual(answers, [length - 1, 0, length - 1, 0]);
+    t.is(world.node("f").log.metrics().restored_total, copies);
+  }
+});

@@ -179,7 +179,7 @@ test("a member that is interrupted while it installs a copy, and has lost its ol
 
 test("a refused state stays refused after a restart, although the new log has its index and term", async (t) => {
   let history = "old";
-  let restores = false;
+  let restores = true;
   const world = new World<Member>({
     seed: 1,
     nodes: ["a", "b"],
@@ -207,10 +207,13 @@ test("a refused state stays refused after a restart, although the new log has it
   await world.call("a", (log) => log.addLearner("b"));
   await write("old", 30);
   await world.runFor(1_000);
-  history = "new";
+  [history, restores] = ["new", false];
   for (const id of world.ids) restart(id);
-  await write("new", 40);
+  // Before the first command, an empty log gets entries instead of a snapshot.
+  await world.call("a", (log) => log.barrier());
   world.on("a", (log) => void log.addLearner("b").catch(() => {}));
+  await world.runFor(200);
+  await write("new", 40);
   await world.runFor(2_000);
   t.true(world.node("b")!.status().isRepairing);
   restores = true;

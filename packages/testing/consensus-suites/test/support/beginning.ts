@@ -194,7 +194,7 @@ export function testBeginning(name, create, beginFrom) {
       list([], { apply: (state, item) => applied.push(item) && state.items.push(item) });
     g.world.start("n3");
     await g.world.runFor(5_000);
-    t.deepEqual(applied, ["one", "two"]);
+    t.deepEqual(applied, ["two"], "its first snapshot has the first command");
     t.like(g.world.failures, [{ error: { name: "NewerDataError" } }]);
     g.program.machine = next;
     await g.restart(["n3"]);

@@ -2,6 +2,7 @@
 import { World } from "@coterie/simulation";
 import { stateMachine } from "@coterie/state-machine";
 import test from "ava";
+import { testChangingQueries } from "./changing-queries.ts";
 import { smallJournal } from "./small-journal.ts";
 
 const abc = ["a", "b", "c"];
@@ -11,9 +12,9 @@ function banks(create, voters, first = {}) {
   const release = { extra: () => 0, ...first };
   const failures = [];
   const start = async (host) => {
-    const { extra, digest, query = (state) => state.balance, ...options } = release;
-    const apply = (state, amount) => (state.balance += amount + extra(host.id));
-    const machine = stateMachine({ initial: { balance: 0 }, apply, query, digest });
+    const { extra, digest, fields, query = (state) => state.balance, ...options } = release;
+    const apply = (state, amount) => (state.balance += amount + extra(host.id, state, amount));
+    const machine = stateMachine({ initial: { balance: 0, ...fields }, apply, query, digest });
     const member = await create(host, {
       ...smallJournal,
       group: "bank",
@@ -43,7 +44,13 @@ function banks(create, voters, first = {}) {
     for (const id of voters) all.push(await read(id));
     return all;
   };
-  return { world, failures, call, restart, deposit, read, balances };
+  const replace = (id, changes) => {
+    world.crash(id);
+    world.wipe(id);
+    return restart(id, changes);
+  };
+  const refusalOf = (id) => world.call(id, (member) => member.read(null)).catch(({ message }) => message);
+  return { world, failures, call, restart, replace, refusalOf, deposit, read, balances };
 }
 
 const own = { a: 1, b: 2, c: 3 };
@@ -51,6 +58,7 @@ const refused = Array(3).fill("DivergedError");
 
 export function testDigests(name, create) {
   const scene = (title, run) => test(`${name}: ${title}${name === "Raft" ? "" : " [slow]"}`, run);
+  testChangingQueries(name, create);
 
   scene(
     "an edit of apply stops the restarted member before it serves, and its data stays right",
@@ -74,9 +82,84 @@ export function testDigests(name, create) {
     await call("a", (member) => member.close());
     await restart("a");
     await read("a");
-    await deposit();
+    await deposit("a", 50);
     await restart("a", { extra: () => -1 });
     t.is(await read("a"), "StoppedError");
+  });
+
+  scene("a sole member that was quiet before a kill applies no command again", async (t) => {
+    const { restart, deposit, read, world } = banks(create, ["a"]);
+    for (const pauseMs of [0, 1_200, 1_200]) await deposit("a", pauseMs);
+    const { snapshotIndex } = world.node("a").status();
+    await restart("a", { extra: () => -1 });
+    t.deepEqual([await read("a"), world.node("a").status().snapshotIndex], [300, snapshotIndex]);
+  });
+
+  scene(
+    "a new field that an old command writes stops the first restarted member, and is named",
+    async (t) => {
+      const { failures, restart, deposit, balances } = banks(create, abc);
+      await deposit();
+      await restart("a", { fields: { deposits: 0 }, extra: (_, state) => 0 * state.deposits++ });
+      t.deepEqual(await balances(), ["StoppedError", 100, 100]);
+      t.regex(failures[0].message, /The difference is in state\.deposits\./);
+    },
+  );
+
+  scene("an empty member applies no old command, also if the leader has an older snapshot", async (t) => {
+    const { replace, deposit, call, balances } = banks(create, abc);
+    await deposit();
+    for (const id of abc) await call(id, (member) => member.takeSnapshot());
+    await deposit();
+    for (const id of abc) {
+      await replace(id, { extra: () => -1 });
+      t.deepEqual(await balances(), [200, 200, 200]);
+    }
+  });
+
+  scene(
+    "a release that changes a command is refused with nothing to replay, until it is rolled back",
+    async (t) => {
+      for (const extra of [() => -1, (_, state) => 0 * state.deposits++]) {
+        const { replace, restart, deposit, balances, refusalOf } = banks(create, abc);
+        await deposit();
+        await replace("a", { fields: { deposits: 0 }, extra });
+        await deposit("b");
+        t.deepEqual(await balances(), ["DivergedError", 200, 200]);
+        t.regex(await refusalOf("a"), /in state\.\w+, so .* Restart this member with their release/);
+        await restart("a", { fields: {}, extra: () => 0 });
+        t.deepEqual(await balances(), [200, 200, 200]);
+      }
+    },
+  );
+
+  scene(
+    "a member keeps the effect of a command that only its release knows, until its state is chosen",
+    async (t) => {
+      const bonus = (_, __, amount) => (amount === 0 ? 7 : 0);
+      for (const next of [{}, { fields: { note: "" } }, { digest: (state) => state.balance }]) {
+        const { restart, deposit, call, balances, refusalOf, world } = banks(create, abc, {
+          digest: next.digest,
+        });
+        await deposit();
+        await restart("a", { ...next, extra: bonus });
+        t.is(await call("a", (member) => member.propose(0)), 107);
+        await world.runFor(5_000);
+        await call("a", (member) => member.takeSnapshot());
+        await restart("a");
+        t.deepEqual([await deposit("b"), await balances()], [200, ["DivergedError", 200, 200]]);
+        t.regex(await refusalOf("a"), /without raising version.*call chooseState\(\) on this member/);
+        t.is(await call("a", (member) => member.chooseState()), undefined);
+        for (const id of ["b", "c"]) await restart(id);
+        t.deepEqual(await balances(), [207, 207, 207]);
+      }
+    },
+  );
+
+  scene("a member whose state was damaged heals, although it has acknowledged commands", async (t) => {
+    let damage = 1;
+    const { deposit, balances } = banks(create, abc, { extra: (id) => (id === "a" && damage-- > 0 ? 5 : 0) });
+    t.deepEqual([await deposit(), await balances()], [105, [100, 100, 100]]);
   });
 
   scene("the token accepts one changed replay, and always accepts all", async (t) => {
@@ -86,10 +169,11 @@ export function testDigests(name, create) {
     await restart("a", { extra: () => -1 });
     await restart("a", { acceptReplay: failures[0].token });
     t.is(await read("a"), 99);
+    await deposit("a", 50);
     await restart("a", { extra: () => -2 });
     t.deepEqual([await read("a"), failures.length], ["StoppedError", 2]);
     await restart("a", { acceptReplay: "always" });
-    t.is(await read("a"), 98);
+    t.is(await read("a"), 197);
   });
 
   scene("after close, a sole member keeps its results through an edit, and one of three stops", async (t) => {

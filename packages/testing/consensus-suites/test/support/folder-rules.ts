@@ -223,7 +223,16 @@ export function testFolderRules(name, Core) {
     cores.down.add("a");
     cores.run(5_000).put("b", "1").restart("a");
     cores.down.clear();
-    t.deepEqual([logs(cores.run(1_000)), cores.effects("a", "disagreement")], [["1", "1", "1"], []]);
+    // The emptied log gets the command in a snapshot.
+    const { leader } = cores.run(1_000).get("a").is;
+    t.like(cores.effects(leader, "transfer"), [
+      { to: "a", includes: cores.get(leader).applied.at(-1).index },
+    ]);
+    cores.takeSnapshot(leader);
+    cores.installSnapshot(leader, "a");
+    cores.transferred(leader, "a", true);
+    cores.run(1_000).put(leader, "2");
+    t.deepEqual([logs(cores.run(1_000)), cores.effects("a", "disagreement")], [["2", "1,2", "1,2"], []]);
     cores.restart("a");
     t.is(cores.get("a").is.members.markOf("c"), 30);
   });

@@ -15,7 +15,7 @@ import type { Opened } from "../open.ts";
 import type { BackPressure } from "../proposals/back-pressure.ts";
 import type { Proposer } from "../proposals/proposer.ts";
 import type { Agreement } from "../repair/agreement.ts";
-import type { Repair } from "../repair/repair.ts";
+import type { Repair, RepairSource } from "../repair/repair.ts";
 import type { Applier } from "./applier.ts";
 import type { ApplyPause } from "./apply-pause.ts";
 
@@ -96,7 +96,7 @@ export class StateFeed<Message, Command, Result, Query, Answer> {
       );
   }
 
-  beginRepair(error: Error, majority?: readonly NodeId[]): void {
+  beginRepair(error: Error, source?: RepairSource): void {
     const { isClosed, repair, fail, pausing, digests, snapshots, pressure } = this.#parts;
     if (isClosed()) return;
     if (isDiskFull(error) && !repair.outlasts(error)) return fail(error);
@@ -108,12 +108,12 @@ export class StateFeed<Message, Command, Result, Query, Answer> {
       pausing.stop();
       pausing.restoring();
       digests?.replay.stop();
-      digests?.forgetOwn();
+      digests?.forgetOwn(source === "own");
       snapshots.withdraw();
     }
     // A `StateMachineError` would tell the operator that the member has stopped.
     const reason = error instanceof GroupError && isError(error.cause) ? error.cause : error;
-    repair.begin(reason, this.#passedIndex, slice, majority);
+    repair.begin(reason, this.#passedIndex, slice, source);
     pressure.check();
   }
 
@@ -197,7 +197,10 @@ export class StateFeed<Message, Command, Result, Query, Answer> {
     // A repair applies entries that the protocol has already seen.
     const isRepeated = repair.isActive;
     if (entry.data.length >= largeBytesMin) this.#noteLarge(entry);
-    if (outcome !== undefined) this.#hasChanged = true;
+    if (outcome !== undefined) {
+      this.#hasChanged = true;
+      this.#parts.policy.commanded(entry.index);
+    }
     if (outcome === undefined) {
       if (isRepeated) return;
       applied(entry);

@@ -12,6 +12,8 @@ export interface Verdict {
   /** The other members that have this member's state, and those that have another. */
   readonly equal: readonly NodeId[];
   readonly differing: readonly NodeId[];
+  /** The members with another state that may still change their own, because a query may be the cause. They count for neither side. */
+  readonly unsure: readonly NodeId[];
   /** For `wrong`: the voters with the majority's state. */
   readonly majority?: readonly NodeId[];
 }
@@ -35,16 +37,17 @@ export class Comparison {
     const known = this.find(member, digest);
     const others = (this.#latest.get(member) ?? []).filter((one) => one !== known);
     this.#latest.set(member, [digest, ...others].sort((a, b) => b.index - a.index).slice(0, keptMax));
-    return known === undefined || !digestsAgree(known, digest);
+    return known === undefined || known.followsQuery !== digest.followsQuery || !digestsAgree(known, digest);
+  }
+
+  /** A member's digests, the latest first. */
+  allOf(member: NodeId): readonly Digest[] {
+    return this.#latest.get(member) ?? [];
   }
 
   /** That member's digest that can be compared with this one. */
   find(member: NodeId, { index, scheme }: Digest): Digest | undefined {
     return this.#latest.get(member)?.find((one) => one.index === index && one.scheme === scheme);
-  }
-
-  latestOf(member: NodeId): Digest | undefined {
-    return this.#latest.get(member)?.[0];
   }
 
   keepOnly(members: readonly NodeId[]): void {
@@ -54,19 +57,25 @@ export class Comparison {
   /** `voters`: those that have a state. */
   judge(own: Digest, voters: readonly NodeId[]): Verdict {
     const reports = new Map([[this.#id, own]]);
+    const unsure: NodeId[] = [];
     for (const id of this.#latest.keys()) {
       const digest = id === this.#id ? undefined : this.find(id, own);
-      if (digest) reports.set(id, digest);
+      if (digest === undefined) continue;
+      if ((digest.followsQuery || digest.yields) && !digestsAgree(own, digest)) unsure.push(id);
+      else reports.set(id, digest);
     }
+    // Only this member's own digest tells whether it has written a new field too early.
+    const agree = (one: Digest, other: Digest): boolean =>
+      other === own ? digestsAgree(own, one) : digestsAgree(one, other);
     const holdersOf = (digest: Digest): NodeId[] =>
-      [...reports.keys()].filter((id) => digestsAgree(digest, reports.get(id)!));
+      [...reports.keys()].filter((id) => agree(digest, reports.get(id)!));
     const votersOf = (digest: Digest): NodeId[] => holdersOf(digest).filter((id) => voters.includes(id));
     const isMost = (ids: readonly NodeId[]): boolean => 2 * ids.length > voters.length;
     const equal = holdersOf(own).slice(1);
     const differing = [...reports.keys()].slice(1).filter((id) => !equal.includes(id));
-    if (isMost(votersOf(own))) return { type: "right", equal, differing };
+    if (isMost(votersOf(own))) return { type: "right", equal, differing, unsure };
     const majority = differing.map((id) => votersOf(reports.get(id)!)).find(isMost);
-    if (majority) return { type: "wrong", equal, differing, majority };
-    return { type: voters.every((id) => reports.has(id)) ? "split" : "open", equal, differing };
+    if (majority) return { type: "wrong", equal, differing, unsure, majority };
+    return { type: voters.every((id) => reports.has(id)) ? "split" : "open", equal, differing, unsure };
   }
 }

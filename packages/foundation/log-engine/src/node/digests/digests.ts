@@ -1,13 +1,16 @@
 import type { NodeId } from "@coterie/ports";
-import { digestsAgree } from "@coterie/state-machine/internal";
+import { type DigestPart, differingParts, digestsAgree, namesOf } from "@coterie/state-machine/internal";
 import type { AnyOrderingCore } from "../../core/ordering-core.ts";
 import { type Digest, type DigestReport, type Entry, EntryKind, FirstEntry } from "../../gen/log.ts";
 import { warnOfMachine } from "../../warn.ts";
 import type { Applier } from "../applying/applier.ts";
 import type { OpenedLog } from "../open.ts";
+import { QueryWatch } from "../queries/query-watch.ts";
+import type { RepairSource } from "../repair/repair.ts";
 import { Comparison, isComplete, type Verdict } from "./comparison.ts";
-import { causes, Doubt } from "./doubt.ts";
+import { causes, Doubt, type Hindrance } from "./doubt.ts";
 import { Hashing } from "./hashing.ts";
+import { QuerySuspicion } from "./query-suspicion.ts";
 import { ReplayCheck } from "./replay-check.ts";
 import { StoredDigests } from "./stored-digests.ts";
 
@@ -18,8 +21,9 @@ export interface DigestsParts {
   readonly others: () => readonly NodeId[];
   readonly send: (to: NodeId, report: DigestReport) => void;
   readonly differs: (index: number, members: readonly NodeId[]) => void;
-  /** Replaces the state with that of one of these members. */
-  readonly repair: (error: Error, from: readonly NodeId[]) => void;
+  readonly repair: (error: Error, source: RepairSource) => void;
+  /** Whether a release could have added a command without raising its version. */
+  readonly mayMeetNewCommands: () => boolean;
   /** Gives the leadership to another member, if this member leads. */
   readonly handOver: () => void;
   readonly fail: (error: Error) => void;
@@ -28,34 +32,39 @@ export interface DigestsParts {
 const hourMs = 3_600_000;
 /** A member that diverges more often in an hour waits, because a further repair would hardly last. */
 const repairsMax = 3;
-/** Until differences are enforced, this many queries are checked for changes to the state, at most this often. */
-const [watchesMax, watchEveryMs] = [20, 100];
 
 /**
- * Compares a member's state with the other members' states, and with its own from before a restart. A member that differs from
- * most voters takes their state. Members that do not trust each other only compare every `digestEntries` entries, and stop.
+ * Compares a member's state with the other members' states, and with its own from before a restart. "Checking the state" in
+ * INTERNALS.md has the rules. Members that do not trust each other only compare every `digestEntries` entries, and stop.
  */
 export class Digests {
   readonly replay: ReplayCheck;
   readonly doubt: Doubt;
+  /** Undefined for a state on disk. */
+  readonly queries: QueryWatch<never, unknown> | undefined;
   readonly #opened: OpenedLog;
   readonly #parts: DigestsParts;
   readonly #hashing: Hashing;
   readonly #stored: StoredDigests;
   readonly #comparison: Comparison;
+  readonly #suspicion: QuerySuspicion;
   readonly #isTrusting: boolean;
   readonly #hasOwnDigest: boolean;
   #lastCommand = 0;
+  /** The last command whose result this member has computed for a caller. */
+  #lastOwnCommand: number;
   /** Verdicts before this index are outdated, because the state was right there. */
   #rightAt = 0;
   #repairedAt: readonly number[] = [];
   #warnedAt = Number.NEGATIVE_INFINITY;
-  #watched = { count: 0, index: 0, at: Number.NEGATIVE_INFINITY };
-  #queriesChangeState = false;
+  /** Why the state was last made again from this member's own log, unless it has been right or was replaced since. */
+  #rebuiltFor: "query" | "difference" | undefined;
+  /** Whether a query has run unchecked since the last hash of the whole state. */
+  #hasUncheckedQuery = false;
   #isStopped = false;
 
   constructor(opened: OpenedLog, parts: DigestsParts) {
-    const { host, replica, durable, protocol, machineFields } = opened;
+    const { host, options, replica, durable, protocol, machineFields } = opened;
     const { applier, core, fail } = parts;
     this.#opened = opened;
     this.#parts = parts;
@@ -64,6 +73,7 @@ export class Digests {
     this.#comparison = new Comparison(host.id);
     const stored = new StoredDigests(durable.journal, host.clock);
     this.#stored = stored;
+    this.#lastOwnCommand = stored.hasOwnResults ? stored.doubtedAt : 0;
     // `beginFrom` has begun this group.
     if (durable.recovered.state === null && durable.recovered.snapshot.index > 0) stored.enforce();
     this.#hashing = new Hashing({
@@ -71,8 +81,23 @@ export class Digests {
       applier,
       replica,
       initialFields: machineFields?.fieldHashes?.().initialFields,
+      followsQuery: () => this.#suspectsQueries && !this.#suspicion.isCleared,
       isWanted: () => this.#isWanted(),
       made: (digest) => this.#made(digest),
+    });
+    this.queries =
+      machineFields &&
+      new QueryWatch(machineFields, {
+        host,
+        group: options.group,
+        began: () => this.changed(),
+        unchecked: () => this.#noteUnchecked(),
+        changed: () => this.#hashing.restart(),
+        spoiled: () => this.#rebuild("query", "A query has changed the state."),
+      });
+    this.#suspicion = new QuerySuspicion(opened, {
+      confirmed: (changed) => this.#blameQueries(changed),
+      cleared: () => this.#reportAgain(),
     });
     this.replay = new ReplayCheck(opened, { applier, hashing: this.#hashing, stored, fail });
     this.doubt = new Doubt(opened, {
@@ -84,15 +109,13 @@ export class Digests {
     this.changed();
   }
 
-  get hasAppliedCommands(): boolean {
-    return this.#lastCommand > 0;
-  }
-
   /** Called after each entry, except during a repair. */
   applied(entry: Entry): void {
-    const { index, kind, data } = entry;
-    if (kind === EntryKind.COMMAND) this.#lastCommand = index;
-    else if (index === 1 && kind === EntryKind.NOOP && FirstEntry.decode(data).enforcesDigests)
+    const { index, kind, data, origin } = entry;
+    if (kind === EntryKind.COMMAND) {
+      this.#lastCommand = index;
+      if (origin === this.#opened.host.id) this.#lastOwnCommand = index;
+    } else if (index === 1 && kind === EntryKind.NOOP && FirstEntry.decode(data).enforcesDigests)
       this.#stored.enforce();
     if (this.#isStopped || this.replay.isPending) return;
     if (this.#hasOwnDigest && index % this.#opened.limits.digestEntries === 0) this.#hashing.due();
@@ -108,65 +131,109 @@ export class Digests {
     if (this.#isSampled) this.#hashing.soon();
   }
 
-  /** Runs a query. Until differences are enforced, it sometimes checks that the query leaves the state alone. */
-  query<Answer>(run: () => Answer): Answer {
-    const isFirst = !this.#hashing.hasAnswered;
-    this.#hashing.hasAnswered = true;
-    if (this.#stored.isEnforced || this.#queriesChangeState || !this.#isTrusting) return run();
-    if (isFirst) this.changed();
-    const { index } = this.#parts.applier.position;
-    const now = this.#opened.host.clock.now();
-    const { count, index: last, at } = this.#watched;
-    if (count === watchesMax || index === last || now < at + watchEveryMs) return run();
-    this.#watched = { count: count + 1, index, at: now };
-    const [before, answer, after] = [this.#hashing.quick(), run(), this.#hashing.quick()];
-    this.#queriesChangeState = before !== undefined && after !== undefined && !digestsAgree(before, after);
-    return answer;
-  }
-
-  /** Called when the state is about to be replaced, so that its digests no longer count. */
-  forgetOwn(): void {
+  /** Called when the state is about to be replaced, so that its digests no longer count. `isRebuild`: from this member's own log. */
+  forgetOwn(isRebuild = false): void {
     this.#comparison.keepOnly(this.#parts.others());
-    this.#hashing.hasAnswered = false;
+    this.queries?.replaced();
+    this.#suspicion.end();
+    this.#hashing.restart();
     this.doubt.replaced();
+    if (!isRebuild) [this.#lastOwnCommand, this.#rebuiltFor] = [0, undefined];
     if (this.#stored.digests.length > 0) this.#stored.replace([]);
   }
 
+  // Queries that change the state.
+
+  /** Whether a query may have changed the state, so that a new snapshot could keep that change for good. */
+  get isTestingQueries(): boolean {
+    return this.#suspicion.isTesting;
+  }
+
+  /** A program's own digest has no second state to test the suspicion, because its `apply` may have effects outside the state. */
+  get #suspectsQueries(): boolean {
+    return this.queries?.isClean === false && this.#isTrusting && !this.#hasOwnDigest;
+  }
+
+  #noteUnchecked(): void {
+    if (this.#hasUncheckedQuery || !this.#suspectsQueries) return;
+    this.#hasUncheckedQuery = true;
+    this.changed();
+  }
+
+  #blameQueries(changed: readonly DigestPart[]): void {
+    const names = changed.map(({ origin }) => origin!.name);
+    const fields = names.flatMap((name) => (typeof name === "string" ? [] : [name[0]]));
+    this.queries!.found(fields.length > 0 ? fields : [undefined]);
+  }
+
+  /** Lets the digests count that queries were suspected to have changed. */
+  #reportAgain(): void {
+    for (const own of this.#comparison.allOf(this.#opened.host.id).toReversed())
+      if (own.followsQuery && !this.#parts.applier.isSuspended) this.#report({ ...own, followsQuery: false });
+  }
+
+  /** Returns false if the state cannot be made again from this member's own snapshot and log. */
+  #rebuild(reason: "query" | "difference", text: string): boolean {
+    const { replica, durable } = this.#opened;
+    const hasStart = durable.snapshots.latest !== null || this.#parts.applier.position.index > 0;
+    if (this.#isStopped || !this.#isTrusting || replica.isOnDisk || !hasStart) return false;
+    this.#rebuiltFor = reason;
+    this.#parts.repair(new Error(text), "own");
+    return true;
+  }
+
+  // Making and exchanging digests.
+
   #isWanted(): boolean {
-    const isCompared = this.#parts.others().length > 0 || this.doubt.isRefusing;
+    const isCompared = this.#parts.others().length > 0 || this.doubt.isRefusing || this.#hasUncheckedQuery;
     return isCompared || this.#isUnstored || (this.#isTrusting && !this.#stored.isEnforced);
   }
 
   /** Whether a restart would apply commands again that no stored digest of the whole state covers. */
   get #isUnstored(): boolean {
-    return (
-      this.#isTrusting && !this.#opened.replica.isOnDisk && this.#lastCommand > this.#stored.coveredIndex
-    );
+    if (!this.#isTrusting || this.#opened.replica.isOnDisk || this.#hasWrongRelease) return false;
+    return this.#lastCommand > this.#stored.coveredIndex;
   }
 
-  #made(own: Digest): void {
-    const { id } = this.#opened.host;
+  /** The way out is then a restart with the others' release, whose replay gives another state. */
+  get #hasWrongRelease(): boolean {
+    const { majority, hindrance } = this.doubt.difference ?? {};
+    return majority !== undefined && hindrance === "release";
+  }
+
+  #made(made: Digest): void {
+    const own = { ...made, yields: this.#rebuiltFor === "query" };
+    const before = this.#comparison.find(this.#opened.host.id, own);
+    if (own.isWhole) this.#hasUncheckedQuery = false;
+    // No command lies between these two digests.
+    const changed = before && this.#suspectsQueries ? differingParts(own, before) : [];
+    if (changed.length > 0 && !this.#isStopped) return this.#blameQueries(changed);
     if (this.#isUnstored) this.#stored.add(own, !this.#parts.applier.isIdle);
     if (this.#isStopped) return;
-    const before = this.#comparison.find(id, own);
-    if (before?.followsQuery === false) this.#noteAgreement(own, before);
-    this.#comparison.add(id, own);
-    for (const to of this.#parts.others()) this.#send(to, own);
-    this.#judge(own, true);
+    if (this.#parts.others().length === 0) this.#noteAgreement();
+    // The same hash again shows that the queries since the first one were harmless.
+    this.#report(before?.followsQuery === false ? { ...own, followsQuery: false } : own);
+  }
+
+  #report(own: Digest): void {
+    const isNews = this.#comparison.add(this.#opened.host.id, own);
+    if (isNews) for (const to of this.#parts.others()) this.#send(to, own);
+    this.#judge(own, isNews);
   }
 
   /** Before 2.0, a query could sort or cache in the state without harm. So only an agreement after harmless queries counts. */
-  #noteAgreement(own: Digest, other: Digest | undefined): void {
-    const hasAgreed = other !== undefined && own.followsQuery && digestsAgree(own, other);
-    if (hasAgreed && this.#isTrusting && !this.#queriesChangeState) this.#stored.enforce();
+  #noteAgreement(): void {
+    const { hasAnswered = true, changes = 0 } = this.queries ?? {};
+    if (this.#isTrusting && hasAnswered && changes === 0) this.#stored.enforce();
   }
 
   #send(to: NodeId, digest: Digest, more?: Partial<DigestReport>): void {
-    const [{ isEnforced }, { isChosen }] = [this.#stored, this.doubt];
-    this.#parts.send(to, { digest, asks: false, isReply: false, isEnforced, isChosen, ...more });
+    const [{ isEnforced }, { isChosen, difference }] = [this.#stored, this.doubt];
+    const overrules = isChosen && difference?.majority !== undefined;
+    this.#parts.send(to, { digest, asks: false, isReply: false, isEnforced, isChosen, overrules, ...more });
   }
 
-  reported(from: NodeId, { digest, asks, isReply, isEnforced, isChosen }: DigestReport): void {
+  reported(from: NodeId, { digest, asks, isReply, isEnforced, isChosen, overrules }: DigestReport): void {
     const { id } = this.#opened.host;
     const others = this.#parts.others();
     if (this.#isStopped || digest === undefined || !others.includes(from)) return;
@@ -176,26 +243,30 @@ export class Digests {
     const own = this.#comparison.find(id, digest);
     if (own === undefined) return;
     const differs = !digestsAgree(own, digest);
-    // The sender may have been down when this member sent its digest.
-    if (asks || (differs && !isReply)) this.#send(from, own, { isReply: true });
+    // The sender may have been down when this member sent its digest. Another release may see a difference that this one cannot.
+    const mayDiffer = differs || (isNews && own.release !== digest.release);
+    if (asks || (mayDiffer && !isReply)) this.#send(from, own, { isReply: true });
     const verdict = this.#judge(own, isNews && differs);
     // Of two choices at the same time, the lower id prevails.
-    const yields = isChosen && differs && !(this.doubt.isChosen && id < from);
-    if (yields && verdict !== "right" && this.doubt.difference?.own) this.#repair(own, [from]);
+    if (!isChosen || (this.doubt.isChosen && id < from) || this.#parts.applier.isSuspended) return;
+    const isInDoubt = verdict !== "right" && this.doubt.difference?.own !== undefined;
+    if (differs && (isInDoubt || (overrules && this.#isTrusting))) this.#repair(own, [from]);
   }
 
   #ask(): void {
     const { difference } = this.doubt;
-    const latest = this.#comparison.latestOf(this.#opened.host.id);
+    const [latest] = this.#comparison.allOf(this.#opened.host.id);
     if (difference?.majority) this.#parts.handOver();
-    if (difference?.majority && this.#admitsRepair())
-      return this.#takeMajority(difference.own!, difference.majority);
+    if (difference?.majority && difference.hindrance === "repairs" && this.#admitsRepair())
+      return this.#take(difference.own!, difference.majority);
     for (const own of new Set([difference?.own, latest])) {
       if (own === undefined) continue;
       for (const to of this.#parts.others()) this.#send(to, own, { asks: true });
       this.#judge(own, false);
     }
   }
+
+  // Judging a difference.
 
   /** Undefined if the digest is outdated. */
   #judge(own: Digest, isNews: boolean): Verdict["type"] | undefined {
@@ -205,10 +276,16 @@ export class Digests {
     const { voters } = core.membersAt(core.inspection.log.lastIndex).configuration;
     const full = voters.filter(({ witness }) => !witness).map(({ id }) => id);
     const verdict = this.#comparison.judge(own, full);
-    const { type, equal, differing, majority } = verdict;
-    if (differing.length === 0)
-      for (const id of equal) this.#noteAgreement(own, this.#comparison.find(id, own));
-    if (type === "right" && isComplete(own)) this.#rightAt = own.index;
+    const { type, equal, differing, unsure, majority } = verdict;
+    const others = [...differing, ...unsure];
+    this.#suspicion.agreed(own.index, equal);
+    if (others.length > 0 && own.followsQuery) {
+      this.#suspicion.raise(own, others);
+      return "open";
+    }
+    if (others.length > 0 && own.yields && this.#yieldTo(own, verdict, full)) return type;
+    if (others.length === 0 && equal.length > 0) this.#noteAgreement();
+    if (type === "right" && isComplete(own)) this.#noteRight(own, verdict, full);
     // The reports that have raised the doubt may be of states that no longer exist.
     if (type === "right" && this.doubt.settle(own)) this.#rightAt = own.index + 1;
     if (differing.length === 0) return type;
@@ -224,9 +301,61 @@ export class Digests {
         );
     } else if (!this.#isTrusting)
       fail(new protocol.errors.DivergedError(options.group, own.index, majority!));
-    else if (majority && this.#admitsRepair()) this.#takeMajority(own, majority);
-    else if (differing.some((id) => full.includes(id))) this.doubt.raise(own, verdict);
+    else if (differing.some((id) => full.includes(id))) this.#resolve(own, verdict);
     return type;
+  }
+
+  #noteRight({ index }: Digest, { equal }: Verdict, voters: readonly NodeId[]): void {
+    this.#rightAt = index;
+    // Two states may share a query's change.
+    const isUnanimous = voters.every((id) => id === this.#opened.host.id || equal.includes(id));
+    if (isUnanimous || this.#rebuiltFor !== "query") this.#rebuiltFor = undefined;
+  }
+
+  /**
+   * This member's snapshot may contain a query's change, so any other voter's state is at least as good. If the others say the same
+   * of theirs, the lowest id prevails. Returns whether that settles the verdict.
+   */
+  #yieldTo(own: Digest, { differing, unsure, majority }: Verdict, voters: readonly NodeId[]): boolean {
+    if (this.#opened.options.divergence === "warn" || !this.#stored.isEnforced) return false;
+    const reportOf = (id: NodeId): Digest => this.#comparison.find(id, own)!;
+    const earlier = unsure.filter((id) => id < this.#opened.host.id && !reportOf(id).followsQuery).sort();
+    const source = [...(majority ?? []), ...differing, ...earlier].find(
+      (id) => voters.includes(id) && reportOf(id).release === own.release,
+    );
+    if (source === undefined) return false;
+    if (this.#admitsRepair()) this.#take(own, [source]);
+    else {
+      this.#rebuiltFor = "difference";
+      this.#report({ ...own, yields: false });
+    }
+    return true;
+  }
+
+  /** Called if a voter has another state, and this member's has no majority. */
+  #resolve(own: Digest, verdict: Verdict): void {
+    const { majority, differing } = verdict;
+    const theirs = this.#comparison.find((majority ?? differing)[0]!, own)!;
+    const hasOwnResults = this.#lastOwnCommand > this.#rightAt && this.#parts.mayMeetNewCommands();
+    const isOtherRelease = theirs.release !== own.release;
+    let hindrance: Hindrance | undefined;
+    if (hasOwnResults) hindrance = "results";
+    else if (isOtherRelease) hindrance = "release";
+    else if (!this.#admitsRepair()) hindrance = "repairs";
+    if (majority && !hindrance) return this.#take(own, majority);
+    if (majority) this.#parts.handOver();
+    // If the log gives the state of the others, this one was damaged, and its results are not worth keeping.
+    const mayBeDamaged = majority && hasOwnResults && !isOtherRelease && !this.#rebuiltFor;
+    if (mayBeDamaged && this.#rebuild("difference", differenceText(own, majority))) {
+      if (!this.doubt.isRefusing) this.doubt.end();
+      return;
+    }
+    this.doubt.raise(own, verdict, {
+      fields: namesOf(differingParts(own, theirs)),
+      hasOwnResults,
+      hindrance,
+    });
+    if (this.#hasWrongRelease && this.#stored.digests.length > 0) this.#stored.replace([]);
   }
 
   #admitsRepair(): boolean {
@@ -234,15 +363,14 @@ export class Digests {
     return this.#repairedAt.filter((at) => now - at < hourMs).length < repairsMax;
   }
 
-  #takeMajority(own: Digest, majority: readonly NodeId[]): void {
+  #take(own: Digest, from: readonly NodeId[]): void {
     this.#repairedAt = [...this.#repairedAt, this.#opened.host.clock.now()].slice(-repairsMax);
-    this.#repair(own, majority);
+    this.#repair(own, from);
     this.doubt.end();
   }
 
-  #repair({ index }: Digest, from: readonly NodeId[]): void {
-    const text = `After entry ${index}, the state differs from that of ${from.join(", ")}. ${causes}`;
-    this.#parts.repair(new Error(text), from);
+  #repair(own: Digest, from: readonly NodeId[]): void {
+    this.#parts.repair(new Error(differenceText(own, from)), from);
   }
 
   #warn(text: string): void {
@@ -260,7 +388,11 @@ export class Digests {
   stop(error: () => Error): void {
     this.#isStopped = true;
     this.#hashing.stop();
+    this.#suspicion.end();
     this.replay.stop();
     this.doubt.stop(error);
   }
 }
+
+const differenceText = ({ index }: Digest, from: readonly NodeId[]): string =>
+  `After entry ${index}, the state differs from that of ${from.join(", ")}. ${causes}`;

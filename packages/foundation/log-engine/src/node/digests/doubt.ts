@@ -15,7 +15,21 @@ export interface DoubtParts {
   readonly refuses: (error: Error) => void;
 }
 
-interface Difference {
+/**
+ * Why a member does not fetch the state of most voters. `results`: it has returned results that their state may lack. `release`:
+ * they run another release, so it would differ again. `repairs`: it has fetched their state too often.
+ */
+export type Hindrance = "results" | "release" | "repairs";
+
+/** What a member knows of a difference beyond the verdict. */
+export interface Finding {
+  /** Names the parts of the state that differ, or is empty. */
+  readonly fields: string;
+  readonly hasOwnResults: boolean;
+  readonly hindrance: Hindrance | undefined;
+}
+
+interface Difference extends Partial<Finding> {
   readonly index: number;
   readonly members: readonly NodeId[];
   /** Undefined after a restart or a repair. */
@@ -23,7 +37,7 @@ interface Difference {
   /** Whether no report is missing. A later sample, which may miss the difference, then settles nothing. */
   isCertain: boolean;
   isRefusing: boolean;
-  /** Set if most voters have one other state, which this member may not fetch yet. */
+  /** Set if most voters have one other state, which this member does not fetch. */
   majority?: readonly NodeId[] | undefined;
 }
 
@@ -64,22 +78,30 @@ export class Doubt {
 
   refusal(): Error {
     const { protocol, options, host } = this.#opened;
-    const { index, members, majority } = this.#difference!;
+    const { index, members, majority, hindrance, fields } = this.#difference!;
     const others = members.length > 0 ? members.join(", ") : "another member";
-    const wayOut = majority
-      ? "It has fetched their state three times within an hour, and does so again after that hour or a restart."
-      : "No state is known to have a majority, so start any voter that is down. If the states still differ, call chooseState() on the member whose state the others must take. exportSnapshot() saves a member's state first. If one machine's hardware is the cause, restart that member with an empty folder instead.";
-    const text = `After entry ${index}, the state of group ${options.group} on ${host.id} differs from that of ${others}, so this member refuses calls. ${wayOut} ${causes}`;
+    const where = fields ? ` in ${fields}` : "";
+    const wayOut = waysOut[(majority && hindrance) || "split"];
+    const text = `After entry ${index}, the state of group ${options.group} on ${host.id} differs from that of ${others}${where}, so this member refuses calls. ${wayOut} ${causes}`;
     return new protocol.errors.DivergedError(options.group, index, members, text);
   }
 
   /** Called for each verdict in which a voter differs, and this member's state has no majority. */
-  raise(own: Digest, { type, differing, majority }: Verdict): void {
+  raise(own: Digest, { type, differing, majority }: Verdict, finding: Finding): void {
     const known = this.#difference;
     const isCertain = type !== "open" && !this.isChosen;
     if (known?.own && (known.index > own.index || (known.isCertain && !isCertain))) return;
     const isRefusing = this.isRefusing;
-    this.#difference = { index: own.index, members: differing, own, isCertain, isRefusing, majority };
+    this.#difference = {
+      index: own.index,
+      members: differing,
+      own,
+      isCertain,
+      isRefusing,
+      majority,
+      ...finding,
+    };
+    if (isRefusing && finding.hasOwnResults) this.#parts.stored.doubt(this.#parts.stored.doubtedAt, true);
     if (isCertain) this.#refuse();
     this.#askLater();
   }
@@ -111,7 +133,7 @@ export class Doubt {
   async choose(wait: Wait): Promise<void> {
     const { protocol, options, limits } = this.#opened;
     if (this.#difference === undefined) return;
-    if (this.#difference.majority) throw this.refusal();
+    if (this.#difference.majority && this.#difference.hindrance !== "results") throw this.refusal();
     const { timeoutMs = limits.timeoutMs } = wait;
     const what = inGroup("The choice of a state", options.group);
     const timedOut = (): Error =>
@@ -125,7 +147,7 @@ export class Doubt {
   #refuse(): void {
     if (this.isRefusing) return;
     this.#difference!.isRefusing = true;
-    this.#parts.stored.doubt(this.#difference!.index);
+    this.#parts.stored.doubt(this.#difference!.index, this.#difference!.hasOwnResults);
     this.#parts.refuses(this.refusal());
   }
 
@@ -147,3 +169,14 @@ export class Doubt {
 
 export const causes =
   'Check that apply uses neither Date.now() (use at.time) nor Math.random(), that no query changes the state, and that no release has changed the effect of an existing command. See "Divergence" in docs/state-machines.md of @coterie/raft.';
+
+const waysOut: Readonly<Record<Hindrance | "split", string>> = {
+  results:
+    "It keeps its state, because it has acknowledged commands that may have had another effect on the others. That happens if a release adds or changes a command without raising version and versionOf. To keep these effects, stop sending such commands, call chooseState() on this member, and then finish the deployment. To give them up, restart this member with the others' release and an empty folder.",
+  release:
+    "They run another release, in which an existing command has another effect. Restart this member with their release. Then put the new behavior into a new command, and raise version and versionOf.",
+  repairs:
+    "It has fetched their state three times within an hour, and does so again after that hour or a restart.",
+  split:
+    "No state is known to have a majority, so start any voter that is down. If the states still differ, call chooseState() on the member whose state the others must take. exportSnapshot() saves a member's state first. If one machine's hardware is the cause, restart that member with an empty folder instead.",
+};

@@ -16,6 +16,8 @@ export interface HashingParts {
   readonly replica: Pick<Replica<never, unknown, never, unknown>, "digest" | "defaultDigest" | "version">;
   /** A hash of the names in the `initial` of a `stateMachine()`. */
   readonly initialFields: number | undefined;
+  /** Whether a query might have changed the state unnoticed. */
+  readonly followsQuery: () => boolean;
   /** Whether a digest at this moment would be compared or stored. */
   readonly isWanted: () => boolean;
   readonly made: (digest: Digest) => void;
@@ -31,13 +33,12 @@ const closingStepsMax = 50;
 
 /** Decides when a member computes the digest of its state. */
 export class Hashing {
-  /** Whether the state has answered a query since it was restored. */
-  hasAnswered = false;
   readonly #parts: HashingParts;
   #period = -1;
   #sampledAt = Number.NEGATIVE_INFINITY;
   #restsUntil = Number.NEGATIVE_INFINITY;
   #cancel: Cancel | undefined;
+  #isHalfDone = false;
   #isStopped = false;
 
   constructor(parts: HashingParts) {
@@ -46,11 +47,11 @@ export class Hashing {
 
   /** The steps to a digest of the state at the applier's position. They end with undefined if there is none. */
   *steps(request: DigestRequest, isDue = false): Generator<void, Digest | undefined> {
-    const { applier, replica } = this.#parts;
-    const [position, followsQuery] = [positionOf(applier.position), this.hasAnswered];
+    const { applier, replica, followsQuery } = this.#parts;
+    const position = positionOf(applier.position);
     const steps = replica.defaultDigest?.(request);
     const digest = steps ? yield* withoutErrors(steps) : this.#programsDigest(isDue);
-    return digest && { ...position, followsQuery, ...digest };
+    return digest && { ...position, followsQuery: followsQuery(), ...digest };
   }
 
   #programsDigest(isDue: boolean): StateDigest | undefined {
@@ -64,9 +65,9 @@ export class Hashing {
     }
     if (text === undefined) return undefined;
     // Another release may have another digest of a correct state.
-    const scheme = `own ${replica.version}`;
+    const scheme = `program ${replica.version}`;
     const parts = [{ path: 0, isField: true, hashes: [textHash(text)] }];
-    return { scheme, replayScheme: `${scheme} ${initialFields}`, isWhole: true, parts };
+    return { scheme, replayScheme: `own ${replica.version} ${initialFields}`, isWhole: true, parts };
   }
 
   /** Called right after each command. */
@@ -94,16 +95,6 @@ export class Hashing {
     return false;
   }
 
-  /** A digest that takes about a millisecond, if there is one. */
-  quick(): Digest | undefined {
-    const requests = [{ sampleAt: this.#parts.applier.position.index }, {}];
-    for (const request of requests) {
-      const next = this.steps(request).next();
-      if (next.done && next.value) return next.value;
-    }
-    return undefined;
-  }
-
   /** Called when the member closes, between two entries. */
   last(): void {
     if (!this.now({}, closingStepsMax)) this.now({ sampleAt: this.#parts.applier.position.index });
@@ -116,15 +107,25 @@ export class Hashing {
     this.#hashAt(Math.max(clock.now() + quietMs, this.#restsUntil), applier.position, this.steps({}));
   }
 
+  /** Called when the state has changed without a command, so that the steps so far are useless. */
+  restart(): void {
+    if (!this.#isHalfDone) return;
+    this.#cancel?.();
+    [this.#cancel, this.#isHalfDone] = [undefined, false];
+    this.soon();
+  }
+
   #hashAt(at: number, position: Position, steps: Iterator<void, Digest | undefined>): void {
     const { clock, applier, isWanted } = this.#parts;
     this.#cancel = clock.wake(at, () => {
-      this.#cancel = undefined;
+      [this.#cancel, this.#isHalfDone] = [undefined, false];
       if (!applier.isIdle || applier.isRestoring) return;
       if (applier.position !== position) return this.soon();
       if (position.index === 0 || !isWanted()) return;
       this.#restsUntil = Math.max(this.#restsUntil, clock.now()) + restMsPerStep;
-      if (!this.#step(steps)) this.#hashAt(clock.now() + 1, position, steps);
+      if (this.#step(steps)) return;
+      this.#hashAt(clock.now() + 1, position, steps);
+      this.#isHalfDone = true;
     });
   }
 

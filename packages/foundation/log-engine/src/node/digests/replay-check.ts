@@ -1,5 +1,5 @@
 import { sleepUntil } from "@coterie/node-kit";
-import { digestsAgree } from "@coterie/state-machine/internal";
+import { type DigestPart, differingParts, namesOf } from "@coterie/state-machine/internal";
 import type { Position } from "../../core/log.ts";
 import { ChangedReplayError } from "../../errors.ts";
 import type { Digest } from "../../gen/log.ts";
@@ -71,7 +71,8 @@ export class ReplayCheck {
     const found = next.value;
     if (found) this.#found.push(found);
     const isComparable = found?.replayScheme === expected.replayScheme;
-    if (isComparable && !digestsAgree(found, expected)) this.#judgeChange(expected);
+    const differing = isComparable ? differingParts(found, expected, true) : [];
+    if (differing.length > 0) this.#judgeChange(expected, differing);
     else if (isComparable && expected.followsQuery) stored.enforce();
     if (!this.isPending) return;
     if (this.#expected.length > 1) this.#expected = this.#expected.slice(1);
@@ -81,7 +82,7 @@ export class ReplayCheck {
     }
   }
 
-  #judgeChange({ index, followsQuery }: Digest): void {
+  #judgeChange({ index, followsQuery }: Digest, differing: readonly DigestPart[]): void {
     const { host, options } = this.#opened;
     const { stored, fail } = this.#parts;
     const { group, acceptReplay = host.acceptsReplay } = options;
@@ -90,7 +91,7 @@ export class ReplayCheck {
     const mayBeOfQuery = followsQuery && (!stored.isEnforced || options.divergence === "warn");
     if (!isAccepted && !mayBeOfQuery) {
       const token = new Date(Math.ceil(Math.max(host.clock.wall(), stored.wallMs))).toISOString();
-      return fail(new ChangedReplayError(group, index, token));
+      return fail(new ChangedReplayError(group, index, token, namesOf(differing)));
     }
     const why = isAccepted
       ? "as acceptReplay allows"

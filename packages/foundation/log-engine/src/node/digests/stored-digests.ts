@@ -34,6 +34,10 @@ export class StoredDigests {
     return this.#record.doubtedAt;
   }
 
+  get hasOwnResults(): boolean {
+    return this.#record.hasOwnResults === true;
+  }
+
   /** The last entry whose effect a digest of the whole state covers. */
   get coveredIndex(): number {
     return this.digests.find(({ isWhole }) => isWhole)?.index ?? 0;
@@ -55,8 +59,9 @@ export class StoredDigests {
     if (!this.isEnforced) this.#write({ isEnforced: true });
   }
 
-  doubt(doubtedAt: number): void {
-    if (doubtedAt !== this.doubtedAt) this.#write({ doubtedAt });
+  doubt(doubtedAt: number, hasOwnResults = false): void {
+    if (doubtedAt !== this.doubtedAt || hasOwnResults !== this.hasOwnResults)
+      this.#write({ doubtedAt, hasOwnResults });
   }
 
   #write(change: Partial<DigestRecord>): void {

@@ -6,7 +6,7 @@ import { warnOfMachine } from "../../warn.ts";
 
 export type MachineFields = Pick<
   StateMachine<never, unknown>,
-  "version" | "fieldHashes" | "hasAddedFields" | "allowsEarlySnapshot"
+  "version" | "fieldHashes" | "hasAddedFields" | "allowsEarlySnapshot" | "twin"
 >;
 
 export interface InitialFieldsParts {

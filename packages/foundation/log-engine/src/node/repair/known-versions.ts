@@ -41,6 +41,10 @@ export function shareKnownVersions(stateMachine: object, wrapper: object): void 
   byMachine.set(wrapper, knownOf(stateMachine));
 }
 
+/** Whether the state machine's owner keeps track of its versions, so that no member can meet a command that it does not know. */
+export const hasKnownVersions = (stateMachine: object): boolean =>
+  knownOf(stateMachine).presumptions.length > 0;
+
 export const floorOf = (stateMachine: object): number =>
   Math.max(0, ...knownOf(stateMachine).presumptions.filter((one) => typeof one === "number"));
 

@@ -38,6 +38,9 @@ export interface RepairParts {
   readonly failed: (error: Error) => void;
 }
 
+/** Where a repair gets a good state, unless any member will do: from these members, or from this member's own snapshot and log. */
+export type RepairSource = readonly NodeId[] | "own";
+
 /** One repair, from the discovery of the fault to its end. */
 interface Fault {
   readonly error: Error;
@@ -50,6 +53,8 @@ interface Fault {
   floor: number;
   /** Whether the own log may still be able to rebuild the state. */
   triesLog: boolean;
+  /** Whether this member's own snapshot and log give the right state. */
+  triesOwn: boolean;
   /** Set once the disk had no room for the state. */
   lack?: Error | undefined;
   /** Whether the state's own files are intact, and have only lacked room. */
@@ -84,7 +89,8 @@ const sliceBytes = 65_536;
  * Replaces a damaged or diverged state while the member keeps running. The core is not involved: it keeps voting and storing
  * entries, and the repair skips the entries that the core passes on. The log is not compacted in the meantime. Once there is a
  * good starting point, the repair reads the skipped entries from the journal and applies them. A starting point is another
- * member's snapshot, or the empty state if the log is complete. After a full disk, it is also the state's last commit.
+ * member's snapshot, or the empty state if the log is complete. After a full disk, it is also the state's last commit, and
+ * after a query has changed the state, it is the member's own snapshot.
  */
 export class Repair {
   readonly #opened: OpenedLog;
@@ -152,9 +158,9 @@ export class Repair {
 
   /**
    * Stops using the state, and begins its repair. `open` is the part of the core's last slice that may not be applied yet.
-   * `index` is the last index that the core has passed on. `majority`: after a divergence, the members with the right state.
+   * `index` is the last index that the core has passed on.
    */
-  begin(error: Error, index: number, open: readonly Entry[], majority?: readonly NodeId[]): void {
+  begin(error: Error, index: number, open: readonly Entry[], source?: RepairSource): void {
     if (this.#isStopped) return;
     if (this.#fault) return this.#giveUpRebuild(this.#fault, error);
     const { host, options } = this.#opened;
@@ -167,7 +173,8 @@ export class Repair {
       endProblem: isFull
         ? undefined
         : host.health?.impair(`${what} is being repaired. Calls on this node wait until then.`),
-      majority,
+      majority: source === "own" ? undefined : source,
+      triesOwn: source === "own",
       proposals: [],
       skipped: index,
       floor: Math.max(1, index),
@@ -257,12 +264,14 @@ export class Repair {
   #seek(fault: Fault): void {
     const { core, sources, request, handOver, failed } = this.#parts;
     this.#seekIn(fault, fault.lack ? reopenMs : Math.min(requestMs[0] * 2 ** fault.requests, requestMs[1]));
-    handOver();
+    // All members may be rebuilding their own states at once.
+    if (!fault.triesOwn) handOver();
     if (fault.rebuild || fault.received || this.#isReceiving(fault)) return;
     const agreeing = sources().filter((id) => fault.majority?.includes(id));
     const members = agreeing.length > 0 ? agreeing : sources();
     const { log } = core.inspection;
     if (fault.lack) return this.#seekRoom(fault, members);
+    if (fault.triesOwn) return void this.#rebuild(fault, this.#opened.durable.snapshots.latest ?? undefined);
     if (fault.triesLog && log.base.index === 0) return void this.#rebuild(fault, undefined);
     if (members.length > 0) return request(members[fault.requests++ % members.length]!, fault.floor);
     // A node that is waiting to be added does not know the members yet.
@@ -346,7 +355,8 @@ export class Repair {
       const at = snapshot?.meta ?? applier.position;
       return failed(new protocol.errors.StateMachineError(options.group, "was rebuilt up to", at, error));
     }
-    if (goesOn()) this.#end(fault, rebuild, snapshot ? "another member's snapshot" : "its log");
+    if (goesOn())
+      this.#end(fault, rebuild, snapshot && !fault.triesOwn ? "another member's snapshot" : "its log");
   }
 
   /** Called when the applier has finished a slice. */
@@ -368,6 +378,7 @@ export class Repair {
   #giveUpRebuild(fault: Fault, error?: Error): void {
     if (!fault.rebuild) return;
     const { host, options } = this.#opened;
+    if (isDamage(error)) fault.triesOwn = false;
     if (this.outlasts(error)) fault.lack = error;
     else if (error) [fault.lack, fault.triesFiles] = [undefined, false];
     if (fault.lack) return this.#skip(fault, this.#endRebuild(fault), 0);

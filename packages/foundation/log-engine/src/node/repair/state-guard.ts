@@ -10,13 +10,14 @@ import { Digests } from "../digests/digests.ts";
 import type { Opened } from "../open.ts";
 import { Agreement } from "./agreement.ts";
 import { InitialFields } from "./initial-fields.ts";
-import { Repair } from "./repair.ts";
+import { hasKnownVersions } from "./known-versions.ts";
+import { Repair, type RepairSource } from "./repair.ts";
 import { StateChecks } from "./state-checks.ts";
 
 /** What the guard needs from the `StateFeed`, which turns the entries away from the state during a repair. */
 export interface GuardedFeed {
   readonly restores: number;
-  beginRepair(error: Error, majority?: readonly NodeId[]): void;
+  beginRepair(error: Error, source?: RepairSource): void;
   onRepaired(held: readonly Entry[], proposals: readonly number[]): void;
 }
 
@@ -104,7 +105,8 @@ export class StateGuard<Message, Command, Result, Query, Answer> {
           others: () => this.#others(),
           send: (to, digest) => this.#report(to, { digest }),
           differs: (index, members) => events.emit("diverged", { index, members }),
-          repair: (error, from) => feed().beginRepair(error, from),
+          repair: (error, source) => feed().beginRepair(error, source),
+          mayMeetNewCommands: () => !hasKnownVersions(stateMachine),
           handOver,
           fail,
         })

@@ -14,7 +14,13 @@ export function flushProposals(s: ReplicationState): void {
       appendOwn(s, EntryKind.COMMAND, s.id, id, data, version);
       return true;
     });
-  else if (s.leader !== null && s.intake?.forwards !== false) s.proposals.forward(s, s.leader);
+  else if (s.leader !== null && s.intake?.forwards !== false && !mayGetFirstSnapshot(s))
+    s.proposals.forward(s, s.leader);
+}
+
+/** That snapshot could include a forwarded command, whose result would then be unknown. */
+function mayGetFirstSnapshot(s: ReplicationState): boolean {
+  return s.options.founding !== undefined && s.log.lastIndex === 0;
 }
 
 /**

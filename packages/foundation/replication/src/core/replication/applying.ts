@@ -1,3 +1,4 @@
+import { type Entry, EntryKind } from "@coterie/log-engine";
 import { noteSlice } from "../election/backlog.ts";
 import { noteFirstEntry } from "../folders/charter.ts";
 import { isOnlyVoter } from "../membership/first-members.ts";
@@ -7,6 +8,8 @@ import type { ReplicationState } from "../replication-state.ts";
 const sliceBytesMax = 65_536;
 /** The log's cache serves followers. A leader without any keeps only this much of what it has applied, for a member that joins. */
 const loneCacheBytes = 2 ** 20;
+
+const isCommand = ({ kind }: Entry): boolean => kind === EntryKind.COMMAND;
 
 /**
  * Passes committed entries to the state machine once they are durable here, so that the applied state never runs ahead of this
@@ -25,6 +28,7 @@ export function applyCommitted(s: ReplicationState): void {
   if (from === 1) noteFirstEntry(s, entries[0]!);
   const { index, term, time } = entries.at(-1)!;
   s.lastApplied = { index, term, time };
+  if (s.options.founding) s.lastCommand = entries.findLast(isCommand)?.index ?? s.lastCommand;
   const { changedAt } = s.members;
   if (changedAt > (s.aloneAt ?? 0) && changedAt <= index && s.options.marksFolder && isOnlyVoter(s)) {
     s.aloneAt = changedAt;

@@ -58,6 +58,8 @@ export class Progress {
    * of what it has acknowledged.
    */
   snapshotIndex = 0;
+  /** For a follower with an empty log: the last command that its snapshot must include, so that it applies no old one. */
+  firstSnapshotIndex?: number | undefined;
   /** How many snapshot transfers have been asked for. */
   transfers?: number = 0;
   /** Reads the entries to send. */

@@ -90,7 +90,7 @@ function tellCommitAhead(s: ReplicationState, peer: NodeId, progress: Progress):
 function sendEntries(s: ReplicationState, peer: NodeId, progress: Progress, last: number): boolean {
   const prevLogIndex = progress.next - 1;
   const prevLogTerm = s.log.term(prevLogIndex);
-  if (prevLogTerm === undefined || (prevLogIndex === 0 && needsFirstState(s, peer))) {
+  if (prevLogTerm === undefined || (prevLogIndex === 0 && needsState(s, peer))) {
     sendSnapshot(s, peer, progress);
     return false;
   }
@@ -115,10 +115,13 @@ function sendEntries(s: ReplicationState, peer: NodeId, progress: Progress, last
   return true;
 }
 
-/** Whether a member with an empty log needs a snapshot, because the first entry lacks the state that the group began with. */
-function needsFirstState(s: ReplicationState, peer: NodeId): boolean {
+/**
+ * Whether a member with an empty log needs a snapshot. It must not apply old commands, because its code may be newer than they are.
+ * And the first entry may lack the state that the group began with.
+ */
+function needsState(s: ReplicationState, peer: NodeId): boolean {
   if (!s.options.founding || s.lastApplied.index === 0 || s.members.isWitness(peer)) return false;
-  return s.log.bytesBetween(0, 1) <= sizeOf({ data: { length: firstEntryHeadBytes } });
+  return s.lastCommand > 0 || s.log.bytesBetween(0, 1) <= sizeOf({ data: { length: firstEntryHeadBytes } });
 }
 
 /** The entries that a follower needs next. Undefined while they are being read from disk, which a probe does not wait for. */

@@ -12,9 +12,14 @@ import type { ReplicationState } from "../replication-state.ts";
 
 /** Asks the node to send the latest snapshot to a follower that needs compacted entries. */
 export function sendSnapshot(s: ReplicationState, to: NodeId, progress: Progress): void {
+  // Later attempts keep the index, so that they can continue with the same snapshot.
+  if (progress.next === 1 && !progress.transfers && s.lastCommand > 0)
+    progress.firstSnapshotIndex = s.lastCommand;
   progress.becomeSnapshot(s.log.base.index);
   // A witness needs only the snapshot's position.
-  s.ask({ type: "transfer", to, ...(s.members.isWitness(to) ? { stateless: true } : {}) });
+  if (s.members.isWitness(to)) return s.ask({ type: "transfer", to, stateless: true });
+  const includes = progress.firstSnapshotIndex;
+  s.ask({ type: "transfer", to, ...(includes !== undefined && { includes }) });
 }
 
 /** Handles the end of a transfer: the follower has the snapshot at `index`, or the transfer failed (null). */
@@ -62,6 +67,7 @@ export function installSnapshot(s: ReplicationState, from: NodeId, meta: Snapsho
     s.persistence.reset(meta);
     s.commit = index;
     s.lastApplied = { index, term, time };
+    if (s.options.founding) s.lastCommand = index;
     s.applying = true;
     s.proposals.releaseBefore(term);
     s.history.reset(
