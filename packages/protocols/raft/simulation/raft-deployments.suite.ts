@@ -1,6 +1,6 @@
-import { type BankCommand, type BankMember, deploymentsSuite } from "@coterie/consensus-suites";
+import { type BankCommand, type BankNode, deploymentsSuite } from "@coterie/consensus-suites";
 import type { Suite } from "@coterie/simulation";
-import { tried } from "./raft.suite.ts";
+import { operated } from "./raft-histories.suite.ts";
 
-/** Raft with each kind of change to a state machine, and with mistaken ones. */
-export const suite: Suite<BankMember, BankCommand> = deploymentsSuite(tried);
+/** Raft in an ordinary life: new releases, their mistakes, and the operator's routine steps. */
+export const suite: Suite<BankNode, BankCommand> = deploymentsSuite(operated);

@@ -12,7 +12,8 @@ export { type Call, meddled, type RegistersHandle, type RegistersMember } from "
 export * from "./consensus-suites.ts";
 export { coreCases } from "./cores/core-cases.ts";
 export { Losses, Table, type TriedCore } from "./cores/table.ts";
-export type { BankMember, Command as BankCommand } from "./deployments/changes.ts";
+export type { Command as BankCommand } from "./deployments/bank.ts";
+export type { BankNode } from "./deployments/node.ts";
 export { deploymentsSuite } from "./deployments/suite.ts";
 export { type CreateGroups, type GroupsCall, GroupsNode, groupsSuite } from "./groups-suite.ts";
 export { leaderInvariants } from "./invariants.ts";

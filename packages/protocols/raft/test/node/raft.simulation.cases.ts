@@ -28,7 +28,7 @@ function worlds<Node, Call>(tried: Suite<Node, Call>, count: number): void {
 worlds(suite, 2);
 worlds(members, 2);
 worlds(lifecycle, 10);
-worlds(deployments, 30);
+worlds(deployments, 10);
 worlds(lease, 1);
 worlds(onDisk, 1);
 worlds(firstMembers, 1);

@@ -1,212 +1,131 @@
-// The changes that docs/changing.md allows, and some that it forbids. Each is a bank with two releases.
+// How the bank's second release differs from the first: in ways that docs/changing.md allows, and by mistakes.
 
-import type { ConsensusHandle } from "@coterie/log-engine";
 import type { Host } from "@coterie/node-kit";
-import type { Release } from "@coterie/simulation";
+import type { Release, Settings } from "@coterie/simulation";
+import { json, type SessionOptions, stateMachine, values } from "@coterie/state-machine";
 import {
-  type ByteCodec,
-  json,
-  type SessionOptions,
-  type SimpleStateMachine,
-  type StateMachine,
-  stateMachine,
-  values,
-} from "@coterie/state-machine";
+  applyPlain,
+  Bank,
+  byId,
+  type Command,
+  closedAccount,
+  deposit,
+  firstView,
+  initial,
+  initialPlain,
+  type Machine,
+  type Parts,
+  type PlainState,
+  rareAccount,
+  type State,
+  view,
+} from "./bank.ts";
 
-/** Both releases know `deposit` and `forget`, and only the second knows `next`. */
-export interface Command {
-  readonly op: "deposit" | "forget" | "next";
-  readonly account: string;
-}
+/** The rule that a mistake breaks. It decides what the world may do, and which way out the operator takes. */
+export type BrokenRule = "apply" | "query" | "version";
 
-export interface View {
-  readonly deposits: number;
-  readonly state: object;
-}
-
-export type BankMember = ConsensusHandle<Command, unknown, null, View>;
-type Machine = StateMachine<Command, unknown, null, View>;
-type Parts = SimpleStateMachine<State, Command, unknown, null, View>;
-
-/** The optional fields are those that a command deletes, or that only a second release has. */
-interface State {
-  deposits: number;
-  accounts: Map<string, { balance: number; limit?: number }>;
-  rules: { limit: number; fee?: number };
-  rates?: Record<string, number>;
-  prices?: Record<string, number> | undefined;
-  note?: string;
-  fees?: number;
-  offer?: string;
-  currency?: string;
-  total?: number;
-  oldest?: string | undefined;
-}
-
-/** The state of a class, which JSON can hold. */
-interface PlainState {
-  deposits: number;
-  balances: Record<string, number>;
-  fees?: number;
-}
-
-export interface Change {
+/** Both releases of a world. */
+export interface Program {
   readonly machine: (release: Release, host: Host) => Machine;
-  /** Whether the second release has the command `next`, and version 1. */
-  readonly hasCommand?: boolean;
-  /** The option `sessions`. With it, clients propose in sessions. */
-  readonly sessions?: (release: Release) => SessionOptions;
-}
-
-const initial = (): State => ({
-  deposits: 0,
-  accounts: new Map(),
-  rules: { limit: 10 },
-  rates: { eur: 1 },
-  note: "first",
-});
-const versioned = { version: 1, versionOf: ({ op }: Command) => Number(op === "next") };
-const sum = (state: State): number =>
-  [...state.accounts.values()].reduce((total, { balance }) => total + balance, 0);
-const view = <Shown extends { deposits: number }>(state: Shown): View => ({
-  deposits: state.deposits,
-  state,
-});
-/** After a rollback, a state may have fields of the second release, which the first does not read. */
-const firstView = ({ deposits, accounts, rules, rates, note }: State): View =>
-  view({ deposits, accounts, limit: rules.limit, eur: rates?.eur, note });
-
-function apply(state: State, { op, account }: Command) {
-  if (op === "forget") return delete state.note;
-  if (!state.accounts.has(account)) state.accounts.set(account, { balance: 0 });
-  state.accounts.get(account)!.balance += state.rules.limit;
-  return ++state.deposits;
+  /** Whether the second release has the command `next`. */
+  readonly hasCommand: boolean;
+  readonly breaks?: BrokenRule | undefined;
+  /** The option `sessions`. With it, callers propose in sessions. */
+  readonly sessions?: ((release: Release) => SessionOptions) | undefined;
 }
 
 /** How the second release of a `stateMachine()` differs from the first. */
-interface Difference {
+interface Difference extends Pick<Program, "breaks" | "sessions"> {
   readonly fields?: Partial<State>;
   readonly next?: (state: State, command: Command) => unknown;
-  readonly parts?: Partial<Parts>;
-  /** Further parts of the first release. */
-  readonly first?: Partial<Parts>;
+  readonly afterDeposit?: (state: State, command: Command, host: Host) => unknown;
+  readonly query?: NonNullable<Parts["query"]>;
+  /** Of the first and the second release. */
+  readonly digests?: readonly [NonNullable<Parts["digest"]>, NonNullable<Parts["digest"]>];
 }
 
-function simple({ fields, next, parts, first }: Difference): Change {
-  const both: Parts = { initial, apply, query: firstView, ...first };
-  const withNext = next && {
-    ...versioned,
-    apply: (state: State, command: Command) =>
-      command.op === "next" ? void next(state, command) : apply(state, command),
-  };
-  const second: Parts = {
-    ...both,
-    query: view,
-    initial: () => ({ ...initial(), ...fields }),
-    ...withNext,
-    ...parts,
-  };
-  return { hasCommand: !!next, machine: (release) => stateMachine(release === 1 ? both : second) };
-}
+export const refusals: readonly [string, string] = ["The acount is closed", "The account is closed."];
 
-/** Its snapshots have `fees` only after the new command, so that the first release can read them until then. */
-class Bank {
-  readonly commands = values<Command>();
-  readonly results = values();
-  state: PlainState = { deposits: 0, balances: {} };
-  readonly #codec: ByteCodec<PlainState>;
+const versioned = { version: 1, versionOf: ({ op }: Command) => Number(op === "next") };
+const sum = (state: State): number => state.accounts.values().reduce((all, { balance }) => all + balance, 0);
 
-  constructor(codec: ByteCodec<PlainState>) {
-    this.#codec = codec;
-  }
-
-  apply(command: Command) {
-    if (command.op !== "next") return applyPlain(this.state, command);
-    return charge(this.state);
-  }
-
-  query() {
-    return view(structuredClone(this.state));
-  }
-
-  snapshot() {
-    return [this.#codec.encode(this.state)];
-  }
-
-  async restore(chunks: AsyncIterable<Uint8Array>) {
-    const pieces: Uint8Array[] = [];
-    for await (const chunk of chunks) pieces.push(new Uint8Array(chunk));
-    this.state = values<PlainState>().decode(Buffer.concat(pieces));
-  }
-}
-
-function applyPlain(state: PlainState, { op, account }: Command) {
-  if (op === "forget") return delete state.balances[account];
-  state.balances[account] = (state.balances[account] ?? 0) + 1;
-  return ++state.deposits;
-}
-
-const bank = (more: (Partial<Machine> & ThisType<Bank>) | false = {}, codec = json<PlainState>()): Machine =>
-  Object.assign(new Bank(codec), more);
-const replacement = (): Machine =>
-  stateMachine({ initial: { deposits: 0, balances: {} }, apply: applyPlain, query: view });
-const charge = (state: { fees?: number }): number => (state.fees = (state.fees ?? 0) + 1);
-
-export const allowed: Readonly<Record<string, Change>> = {
-  query: simple({ parts: { query: (state) => ({ ...view(state), sum: sum(state) }) } }),
-  field: simple({ fields: { fees: 0 }, next: (state) => state.fees!++ }),
-  command: simple({ next: (state) => state.rules.limit++ }),
-  effect: simple({
+const allowed: Readonly<Record<string, Difference>> = {
+  nothing: {},
+  query: { query: (state, query) => view({ ...state, sum: sum(state) }, query) },
+  field: { fields: { fees: 0 }, next: (state) => state.fees!++ },
+  command: { next: (state) => state.rules.limit++ },
+  effect: {
     next(state, { account }) {
       state.accounts.set(account, { balance: (state.accounts.get(account)?.balance ?? 0) + 7 });
     },
-  }),
-  "stored-data": simple({
+  },
+  "stored-data": {
     next(state) {
       state.prices ??= state.rates;
       delete state.rates;
     },
-  }),
-  "initial-value": simple({ fields: { rules: { limit: 20 }, note: "second" } }),
+  },
+  "initial-value": { fields: { rules: { limit: 20 }, note: "second" } },
   "session-limits": {
-    ...simple({}),
     sessions: (release) => (release === 1 ? {} : { sessionsMax: 1, answersMax: 2, sessionTimeoutMs: 2_000 }),
   },
-  "nested-field": simple({ fields: { rules: { limit: 10, fee: 2 } }, next: (state) => state.rules.fee!++ }),
-  "field-of-entry": simple({
+  "nested-field": { fields: { rules: { limit: 10, fee: 2 } }, next: (state) => state.rules.fee!++ },
+  "field-of-entry": {
     next(state) {
       for (const account of state.accounts.values()) account.limit = (account.limit ?? 0) + 1;
     },
-  }),
-  "deleted-field": simple({ fields: { offer: "new" }, next: (state) => delete state.offer }),
-  "computed-field": simple({
-    next(state) {
-      state.total ??= sum(state);
-    },
-  }),
-  "computed-by-old-command": simple({
-    parts: {
-      apply(state, command) {
-        const result = apply(state, command);
-        if (state.accounts.size > 0) state.oldest ??= state.accounts.keys().next().value;
-        return result;
-      },
-      query: ({ oldest: _, ...state }) => view(state),
-    },
-  }),
-  rows: simple({
+  },
+  "deleted-field": { fields: { offer: "new" }, next: (state) => delete state.offer },
+  "computed-field": { next: (state) => (state.total ??= sum(state)) },
+  "computed-by-old-command": {
+    afterDeposit: (state) => (state.oldest ??= state.accounts.keys().next().value),
+    query: ({ oldest: _, ...state }, query) => view(state, query),
+  },
+  rows: {
     fields: { rates: { eur: 1, usd: 2 } },
-    next(state, { account }) {
-      state.rates![account] = state.deposits;
-    },
-  }),
-  "field-without-version": simple({ fields: { currency: "eur" } }),
-  "own-digest": simple({
+    next: (state, { account }) => (state.rates![account] = state.deposits),
+  },
+  "field-without-version": { fields: { currency: "eur" } },
+  "own-digest": {
     fields: { fees: 0 },
     next: (state) => state.fees!++,
-    first: { digest: (state) => state.deposits },
-    parts: { digest: (state) => `${state.deposits} ${state.fees}` },
-  }),
+    digests: [(state) => state.deposits, (state) => `${state.deposits} ${state.fees}`],
+  },
+};
+
+const editing = (edit: (state: State, host: Host) => unknown): Difference => ({
+  breaks: "apply",
+  afterDeposit: (state, { account }, host) => account === rareAccount && edit(state, host),
+});
+
+const mistakes: Readonly<Record<string, Difference>> = {
+  "edited-command": editing((state) => state.ledger.at(-1)!.fee++),
+  "counting-command": { ...editing((state) => state.counted!++), fields: { counted: 0 } },
+  // The simulator refuses `Date.now()`, so this reads the simulated wall clock.
+  clock: editing((state, host) => (state.ledger.at(-1)!.fee = host.clock.wall() + host.random.float())),
+  "sorting-query": {
+    breaks: "query",
+    query(state, query) {
+      if (query === "ranking") state.ledger.sort(byId);
+      return view(state, query);
+    },
+  },
+  "caching-query": {
+    breaks: "query",
+    query(state, query) {
+      if (query === "ranking") state.ranked = state.deposits;
+      return firstView(state, query);
+    },
+  },
+  "unraised-version": { breaks: "version", next: () => {} },
+};
+
+const bank = (more: (Partial<Machine> & ThisType<Bank>) | false = {}, codec = json<PlainState>()): Machine =>
+  Object.assign(new Bank(codec), more);
+const replacement = (): Machine => stateMachine({ initial: initialPlain, apply: applyPlain, query: view });
+
+/** A service cannot run these. */
+const classes: Readonly<Record<string, Program>> = {
   class: { hasCommand: true, machine: (release) => bank(release === 2 && versioned) },
   "class-with-digest": {
     hasCommand: true,
@@ -218,8 +137,9 @@ export const allowed: Readonly<Record<string, Change>> = {
         },
       }),
   },
-  "replaced-class": { machine: (release) => (release === 1 ? bank() : replacement()) },
+  "replaced-class": { hasCommand: false, machine: (release) => (release === 1 ? bank() : replacement()) },
   "replaced-class-with-digest": {
+    hasCommand: false,
     machine: (release) =>
       release === 2
         ? replacement()
@@ -234,26 +154,59 @@ export const allowed: Readonly<Record<string, Change>> = {
   },
 };
 
-/** From the release `from` on, a deposit also adds `extra`. */
-function mistake(from: Release, extra: (host: Host) => number): Change {
+/** The settings from which `programOf` builds both releases. */
+export const programSettings: Readonly<Record<string, readonly Settings[string][]>> = {
+  change: Object.keys({ ...allowed, ...classes }),
+  mistake: [...Object.keys(mistakes).map(() => "none"), ...Object.keys(mistakes)],
+  // A mistake comes with one of these in place of `change`, because they decide what the members can compare.
+  besideMistake: ["nothing", "nothing", "field-without-version", "field"],
+  changesRefusal: [false, true],
+  changesResult: [false, true],
+  changesEvent: [false, true],
+};
+
+export function programOf(settings: Settings): Program {
+  const mistake = mistakes[String(settings.mistake)];
+  const name = String(mistake ? settings.besideMistake : settings.change);
+  if (name in classes && settings.shape !== "service") return classes[name]!;
+  const change = allowed[name] ?? {};
+  const difference = { ...change, ...mistake, fields: { ...change.fields, ...mistake?.fields } };
   return {
+    hasCommand: difference.next !== undefined,
+    breaks: difference.breaks,
+    // A service opens its own sessions.
+    sessions: settings.shape === "service" ? undefined : difference.sessions,
     machine: (release, host) =>
       stateMachine({
-        initial,
-        query: view,
-        apply(state, command: Command) {
-          const result = apply(state, command);
-          if (release >= from && command.op === "deposit")
-            state.accounts.get(command.account)!.balance += extra(host);
-          return result;
-        },
+        ...(release === 1
+          ? partsOf({ query: firstView }, { shape: settings.shape! }, host)
+          : partsOf(difference, settings, host)),
+        ...(difference.digests && { digest: difference.digests[release - 1]! }),
       }),
   };
 }
 
-/** The simulator refuses `Date.now()`, so these read the simulated wall clock. */
-export const mistakes: Readonly<Record<string, Change>> = {
-  clock: mistake(1, (host) => host.clock.wall()),
-  "later-clock": mistake(2, (host) => host.clock.wall()),
-  "edited-command": mistake(2, () => -1),
-};
+function partsOf(difference: Difference, settings: Settings, host: Host): Parts {
+  const { fields, next, afterDeposit, query = view, breaks } = difference;
+  const refusal = refusals[settings.changesRefusal ? 1 : 0];
+  return {
+    initial: () => ({ ...initial(), ...structuredClone(fields) }),
+    ...(next && breaks !== "version" && versioned),
+    query,
+    ...(settings.shape === "service" && {
+      check: (_, { account }) => (account === closedAccount ? refusal : undefined),
+    }),
+    apply(state, command, at, emit) {
+      const { op, id, account } = command;
+      if (op === "forget") return delete state.note;
+      if (op === "next") {
+        next?.(state, command);
+        return next && state.marks.push(id);
+      }
+      const position = deposit(state, command, at);
+      afterDeposit?.(state, command, host);
+      emit(settings.changesEvent ? { id, account } : { id });
+      return settings.changesResult ? { position, account } : position;
+    },
+  };
+}

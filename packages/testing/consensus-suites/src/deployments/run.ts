@@ -1,274 +1,236 @@
 import { inspect, isDeepStrictEqual } from "node:util";
-import { type Host, type Random, seededRandom } from "@coterie/node-kit";
-import type { AllowUndefined } from "@coterie/options";
 import type { NodeId } from "@coterie/ports";
-import type { ConsensusOptions } from "@coterie/replication/internal";
-import {
-  type Operation,
-  type Plan,
-  pick,
-  type Release,
-  type Stage,
-  shuffle,
-  type World,
-} from "@coterie/simulation";
-import { smallJournal } from "../../test/support/small-journal.ts";
-import type { Tried } from "../consensus-suites.ts";
-import { allowed, type BankMember, type Change, type Command, mistakes, type View } from "./changes.ts";
+import { type Operation, pick, type Release, shuffle } from "@coterie/simulation";
+import type { Command, View } from "./bank.ts";
+import { Callers, wait } from "./callers.ts";
+import { Alarm, Machines } from "./machines.ts";
+import { noticeMs, Operator, type StepName, stepNames } from "./operator.ts";
+import { type Group, mainGroup, type Site } from "./site.ts";
 
-/** The protocols take any state machine, although `Tried` names that of the registers. */
-type Create = (
-  host: Host,
-  options: AllowUndefined<ConsensusOptions<Command, unknown, null, View>>,
-) => Promise<BankMember>;
-
-const wait = { timeoutMs: 3_000 };
-/** Shorter and longer than the times after which a member hashes its state. */
-const pausesMs = [0, 0, 20, 300, 1_200, 2_500];
-const refusals = ["ChangedReplayError", "DivergedError"];
+/** How often the operator answers an alarm in a row before the mistake counts as incurable. */
+const curesMax = 4;
 const show = (value: unknown): string => inspect(value, { depth: 9, breakLength: Infinity });
 
-/** One run of `deploymentsSuite`. */
+/** One run of `deploymentsSuite`: draws the operator's steps, takes the way out of each mistake, and audits the end. */
 export class DeploymentRun {
-  /** The proposals, for the report. */
-  readonly #history: Operation<Command>[];
-  readonly #stage: Stage<BankMember>;
-  readonly #world: World<BankMember>;
-  readonly #random: Random;
-  readonly #change: Change;
-  readonly #isMistake: boolean;
-  readonly #snapshotEntries: number;
-  readonly #releases = new Map<NodeId, Release>();
-  /** The error with which each node's latest process has stopped. */
-  readonly #stops = new Map<NodeId, Error & { token?: string }>();
-  readonly #upgraded = new Set<NodeId>();
-  readonly #tokens = new Map<NodeId, string>();
-  /** A session is dropped when a call fails, because the limits may have ended it. */
-  readonly #sessions = new WeakMap<BankMember, Awaited<ReturnType<BankMember["openSession"]>>>();
-  readonly #deposits = { acknowledged: 0, tried: 0 };
-  #nextCommand: "unused" | "perhaps used" | "used" = "unused";
+  readonly #site: Site;
+  readonly #callers: Callers;
+  readonly #machines: Machines;
+  readonly #operator: Operator;
 
-  constructor(stage: Stage<BankMember>, { seed, settings }: Plan, history: Operation<Command>[]) {
-    const name = String(settings!.change);
-    this.#stage = stage;
-    this.#history = history;
-    this.#world = stage.world;
-    this.#random = seededRandom(`deployments ${seed}`);
-    this.#change = allowed[name] ?? mistakes[name]!;
-    this.#isMistake = name in mistakes;
-    this.#snapshotEntries = Number(settings!.snapshotEntries);
-  }
-
-  async start({ create }: Tried, host: Host): Promise<BankMember> {
-    const release = this.#releaseOf(host.id);
-    if (release === 2) this.#upgraded.add(host.id);
-    // These warnings are expected, so only the report needs them. With the simulator's own function, they are also printed.
-    const warn = host.warn.bind(host);
-    host.warn = (text) => warn(text);
-    const stopped = (error: Error): void => {
-      this.#stops.set(host.id, error);
-      const isTooOld = error.name === "NewerDataError" && release === 1 && this.#nextCommand !== "unused";
-      if (!isTooOld && !(this.#isMistake && error.name === "ChangedReplayError"))
-        this.#stage.violate("stopped", `${host.id} has stopped on release ${release}: ${error}`);
-    };
-    const member = await (create as unknown as Create)(host, {
-      ...smallJournal,
-      group: "bank",
-      voters: this.#world.ids,
-      stateMachine: this.#change.machine(release, host),
-      snapshotEntries: this.#snapshotEntries,
-      trailingEntries: 2,
-      acceptReplay: this.#tokens.get(host.id),
-      sessions: this.#change.sessions?.(release),
-    }).catch((error: Error) => {
-      stopped(error);
-      throw error;
-    });
-    member.on("failed", ({ error }) => stopped(error));
-    member.on("diverged", ({ index, members }) => {
-      if (!this.#isMistake) this.#stage.violate("diverged", `${host.id} differs from ${members} at ${index}`);
-    });
-    return member;
+  constructor(site: Site, history: Operation<Command>[]) {
+    this.#site = site;
+    this.#callers = new Callers(site, history);
+    this.#machines = new Machines(site, this.#callers);
+    this.#operator = new Operator(site, this.#callers, this.#machines);
   }
 
   async run(): Promise<void> {
-    const [random, { ids }] = [this.#random, this.#world];
-    await this.#world.call(ids[0]!, (member) => member.read(null));
-    await this.#work();
-    for (const release of ([2, 1, 2] as const).slice(0, random.between(1, 3))) {
-      const nodes = shuffle(random, ids).slice(0, pick(random, [3, 3, 3, 2, 1]));
-      const isAtOnce = random.float() < 0.25;
-      for (const id of nodes) {
-        await this.#restart(id, release);
-        if (!isAtOnce) await this.#work();
-      }
-      await this.#work();
+    const { world, stage } = this.#site;
+    let isOver = false;
+    const life = Promise.race([this.#live(), this.#callers.run(), this.#callers.run()]);
+    const end = (): boolean => (isOver = true);
+    life.then(end, end);
+    await world.run(Infinity, () => isOver || stage.stop());
+    if (isOver) await life;
+  }
+
+  async #live(): Promise<void> {
+    const site = this.#site;
+    const { random, program } = site;
+    await this.#step(() => this.#machines.awaitReady(site.members));
+    // A world has only a few kinds of steps, so that it repeats and combines them.
+    const kinds = shuffle(random, stepNames).slice(0, 3);
+    const steps: StepName[] = Array.from({ length: random.between(2, 4) }, () => pick(random, kinds));
+    for (let left = random.between(1, 3); left > 0; left--) steps.push("deploy");
+    if (program.breaks === "apply") steps.push("snapshot", "snapshot");
+    for (const name of shuffle(random, steps)) {
+      await this.#step(() => this.#operator[name]());
+      if (name === "deploy" && random.float() < (program.breaks === "version" ? 1 : 0.5))
+        await this.#step(() => this.#operator.useNextCommand());
     }
-    await this.#finish();
-    if (this.#nextCommand === "used") await this.#rollBackTooLate(pick(random, ids));
-    if (this.#isMistake) await this.#editAgain();
+    // Whatever has happened, a new group must be able to begin.
+    await this.#step(() => this.#operator.found(), 0);
+    for (let tries = 0; !(await this.#step(() => this.#audit(), 0)); tries++)
+      if (tries === curesMax) site.violate("no way out", "the members keep reporting a mistake");
+    if (site.nextCommand === "used" && program.breaks === undefined) await this.#rollBackTooLate();
   }
 
-  #releaseOf(id: NodeId): Release {
-    return this.#releases.get(id) ?? 1;
+  /** Takes a step, and then lets the callers work. Returns false if an alarm has interrupted it. */
+  async #step(
+    act: () => Promise<void>,
+    workMs = pick(this.#site.random, [500, 2_000, 4_000]),
+  ): Promise<boolean> {
+    const site = this.#site;
+    const isDone = await this.#endsWithoutAlarm(async () => {
+      await act();
+      for (const group of site.openGroups) group.isInUse = true;
+      await site.sleep(workMs);
+    });
+    for (let cures = 0; !isDone && !(await this.#endsWithoutAlarm(() => this.#takeWayOut())); cures++)
+      if (cures === curesMax)
+        site.violate("no way out", `the mistake stays: ${[...site.stops.values()].join(" ")}`);
+    return isDone;
   }
 
-  /** Calls, snapshots and restarts. The operator upgrades a member that is too old, and may accept a changed replay. */
-  async #work(): Promise<void> {
-    const random = this.#random;
-    for (let left = random.between(1, 6); left > 0 && !this.#stage.stop(); left--) {
-      const id = pick(random, this.#world.ids);
-      const step = pick(random, [
-        "deposit",
-        "deposit",
-        "deposit",
-        "next",
-        "forget",
-        "read",
-        "snapshot",
-        "restart",
-      ]);
-      if (this.#stops.has(id)) await this.#revive(id);
-      else if (step === "restart") await this.#restart(id);
-      else if (step === "read") await this.#read(id);
-      else if (step === "snapshot") await this.#call(id, (member) => member.takeSnapshot(wait));
-      else await this.#propose(id, step as Command["op"]);
-      await this.#pause(pick(random, pausesMs));
-    }
-  }
-
-  async #revive(id: NodeId): Promise<void> {
-    const { token } = this.#stops.get(id)!;
-    if (token) this.#tokens.set(id, token);
-    await this.#restart(id, token ? this.#releaseOf(id) : 2);
-  }
-
-  async #restart(id: NodeId, release: Release = this.#releaseOf(id)): Promise<void> {
-    const how = pick(this.#random, ["close", "process", "power"] as const);
-    if (how === "close") await this.#call(id, (member) => member.close());
-    this.#stage.count(how);
-    this.#world.crash(id, how === "power" ? how : "process");
-    this.#stops.delete(id);
-    this.#releases.set(id, release);
-    // The others go on, so that this member may need their snapshot.
-    const other = this.#world.ids.find((one) => one !== id);
-    if (other && this.#random.float() < 0.2)
-      for (let i = 0; i < 4; i++) await this.#propose(other, "deposit");
-    this.#world.start(id);
-  }
-
-  async #propose(id: NodeId, wanted: Command["op"]): Promise<void> {
-    const isKnown = wanted !== "next" || (this.#change.hasCommand && this.#releaseOf(id) === 2);
-    const op = isKnown ? wanted : "deposit";
-    const before = this.#nextCommand;
-    if (op === "deposit") this.#deposits.tried++;
-    if (op === "next" && before === "unused") this.#nextCommand = "perhaps used";
-    const account = pick(this.#random, ["ada", "bob", "eve"]);
-    const begun = {
-      process: String(this.#history.length),
-      input: { op, account },
-      invokedAt: this.#world.now,
-    };
-    const { value: output, error } = await this.#call(id, (member) => this.#send(member, begun.input));
-    this.#history.push(
-      error
-        ? { ...begun, outcome: "unknown" }
-        : { ...begun, outcome: "ok", completedAt: this.#world.now, output },
-    );
-    if (op === "deposit" && !error) this.#deposits.acknowledged++;
-    if (op !== "next") return;
-    if (error?.name === "MembersBehindError") this.#nextCommand = before;
-    if (error) return;
-    this.#nextCommand = "used";
-    if (!this.#world.ids.every((one) => this.#upgraded.has(one)))
-      this.#stage.violate("early command", "a new command was applied, although a member was never upgraded");
-  }
-
-  async #send(member: BankMember, command: Command): Promise<unknown> {
-    if (!this.#change.sessions) return member.propose(command, wait);
-    const session = this.#sessions.get(member) ?? (await member.openSession(wait));
-    this.#sessions.delete(member);
-    const result = await session.propose(command, wait);
-    this.#sessions.set(member, session);
-    return result;
-  }
-
-  /** Undefined if the member gives no answer. */
-  async #read(id: NodeId): Promise<unknown> {
-    const { value } = await this.#call(id, (member) => member.read(null, wait));
-    const { acknowledged, tried } = this.#deposits;
-    if (value && !(value.deposits >= acknowledged && value.deposits <= tried))
-      this.#stage.violate("history", `${id} has ${value.deposits} deposits, not ${acknowledged} to ${tried}`);
-    return value;
-  }
-
-  async #call<Value>(
-    id: NodeId,
-    act: (member: BankMember) => Promise<Value>,
-  ): Promise<{ value?: Value; error?: Error }> {
-    const world = this.#world;
-    await world.until(() => world.node(id) !== undefined || this.#stops.has(id) || !world.isUp(id), 10_000);
-    if (world.node(id) === undefined) return { error: new Error("not started") };
+  async #endsWithoutAlarm(act: () => Promise<void>): Promise<boolean> {
     try {
-      return { value: await world.call(id, act) };
-    } catch (thrown) {
-      const error = thrown as Error;
-      if (!this.#isMistake && refusals.includes(error.name))
-        this.#stage.violate("refused", `${id} has refused a call: ${error}`);
-      return { error };
+      await act();
+      return !this.#site.isAlarmed;
+    } catch (error) {
+      if (error instanceof Alarm) return false;
+      throw error;
     }
   }
 
-  #pause(ms: number): Promise<void> {
-    return this.#world.run(this.#world.now + ms, () => this.#stage.stop());
-  }
-
-  /** Members compare nothing across releases, so the deployment ends with one release everywhere. */
-  async #finish(): Promise<void> {
-    const { ids } = this.#world;
-    const release = this.#nextCommand === "unused" ? this.#releaseOf(pick(this.#random, ids)) : 2;
-    for (const id of ids) if (this.#releaseOf(id) !== release) await this.#restart(id, release);
-    await this.#pause(3_000);
-    for (const id of ids) if (this.#stops.has(id)) await this.#revive(id);
-    await this.#propose(ids[0]!, "deposit");
-    await this.#pause(5_000);
-    const answers = await this.#answers();
-    if (!this.#isMistake && answers.length < ids.length)
-      this.#stage.violate("no progress", show(ids.map((id) => this.#world.node(id)?.status())));
-    this.#demandEqual(answers);
-  }
-
-  async #answers(): Promise<unknown[]> {
-    const answers = [];
-    for (const id of this.#world.ids) answers.push(await this.#read(id));
-    return answers.filter((answer) => answer !== undefined);
-  }
-
-  #demandEqual(answers: readonly unknown[]): void {
-    if (!answers.every((answer) => isDeepStrictEqual(answer, answers[0])))
-      this.#stage.violate("different answers", answers.map(show).join("\n"));
-  }
-
-  async #rollBackTooLate(id: NodeId): Promise<void> {
-    await this.#restart(id, 1);
-    if ((await this.#read(id)) !== undefined || !(await this.#world.until(() => this.#stops.has(id), 10_000)))
-      this.#stage.violate("late rollback", `${id} runs the first release after a command of the second`);
-    await this.#restart(id, 2);
-    await this.#finish();
-  }
-
-  /** A restart, also with the other release, must not change what was answered before. */
-  async #editAgain(): Promise<void> {
-    const before = await this.#answers();
-    const release = pick(this.#random, [1, 2] as const);
-    this.#tokens.clear();
-    for (const id of this.#world.ids) this.#world.crash(id, "process");
-    for (const id of this.#world.ids) {
-      this.#stops.delete(id);
-      this.#releases.set(id, release);
-      this.#world.start(id);
+  /** Goes back from a mistaken `apply`. After a new command, it keeps that command's effect, and finishes the rollout. */
+  async #takeWayOut(): Promise<void> {
+    const site = this.#site;
+    const isEdit = site.program.breaks === "apply";
+    const release: Release = isEdit && site.nextCommand === "unused" ? 1 : 2;
+    site.note(
+      `is alarmed by ${[...site.stops].map(([id, { name }]) => `${name} on ${id}`).join(", ") || "a divergence"}`,
+    );
+    this.#operator.target = release;
+    this.#operator.isWithdrawn ||= isEdit && site.mayDiverge;
+    this.#callers.usesRareAccount = false;
+    if (site.program.breaks === "version" && site.diverged.size > 0) await this.#keepNewEffect();
+    if (isEdit && site.diverged.size > 0) await this.#compareDiverged();
+    // Only a history that both releases have written needs the operator's decision.
+    if (site.mayDiverge)
+      for (const [id, { token }] of site.stops)
+        if (token && site.releaseOf(id) === release) site.tokens.set(id, token);
+    const running = site.members.filter((id) => site.world.isUp(id) || site.stops.has(id));
+    const others = running.filter((id) => !site.stops.has(id) && site.releaseOf(id) !== release);
+    for (const id of [...site.stops.keys(), ...others]) {
+      await this.#machines.replaceProcess(id, release);
+      await site.sleep(2_000);
     }
-    await this.#pause(5_000);
-    this.#demandEqual([...before, ...(await this.#answers())]);
+    if (site.mayDiverge) await site.sleep(noticeMs);
+    if (site.mayDiverge && isEdit && site.stops.size === 0) await this.#chooseStates(site.members);
+    site.diverged.clear();
+    await this.#machines.awaitReady(running.filter((id) => !site.changing.has(id)));
+    await this.#operator.changeMembers();
+    for (const group of site.openGroups) group.isInUse = true;
+  }
+
+  #demandWarning(cause: string): void {
+    const site = this.#site;
+    if (!site.world.warnings.some(({ text }) => text.includes(cause)))
+      site.violate("unnamed mistake", `no warning names the ${cause} as the cause`);
+  }
+
+  /** Members that know of their difference must not go on giving different answers. */
+  async #compareDiverged(): Promise<void> {
+    const site = this.#site;
+    await site.sleep(noticeMs);
+    for (const [name, ids] of [...site.diverged]) {
+      const reads = await Promise.all(
+        ids.map((id) => this.#callers.read(id, site.groups.get(name)!, "ledger")),
+      );
+      const fees = reads.flatMap(({ value }) =>
+        value ? show(value.ledger.filter(({ fee }) => fee > 0)) : [],
+      );
+      if (new Set(fees).size > 1)
+        site.violate(
+          "different answers",
+          [`${ids} differ in ${name}, but go on answering:`, ...fees].join("\n"),
+        );
+    }
+  }
+
+  /** Chooses the state of an upgraded member that refuses calls. If only old members refuse, they give up their states. */
+  async #keepNewEffect(): Promise<void> {
+    const site = this.#site;
+    this.#demandWarning("version");
+    await this.#chooseStates(site.members.filter((id) => site.releaseOf(id) === 2));
+    for (const id of site.members)
+      if (site.releaseOf(id) === 1 && site.openGroups.some(({ name }) => this.#refuses(id, name))) {
+        await this.#machines.replaceProcess(id, 2, "emptied");
+        await site.sleep(noticeMs);
+      }
+  }
+
+  #refuses(id: NodeId, group: string): boolean {
+    return this.#site.world.node(id)?.members.get(group)?.status().isDiverged === true;
+  }
+
+  /** In each group, chooses the state of the first of these members that refuses calls. */
+  async #chooseStates(ids: readonly NodeId[]): Promise<void> {
+    const site = this.#site;
+    for (const { name } of site.openGroups) {
+      const id = ids.find((one) => this.#refuses(one, name));
+      if (id === undefined) continue;
+      site.note(`chooses the state of ${id} for ${name}`);
+      site.stage.except("chosen-state");
+      await site.call(id, ({ members }) => members.get(name)!.chooseState(wait));
+      await site.sleep(noticeMs);
+    }
+  }
+
+  /** Members compare nothing across releases, so a life ends with one release everywhere. All members must then agree. */
+  async #audit(): Promise<void> {
+    const site = this.#site;
+    const { target } = this.#operator;
+    for (const id of site.members)
+      if (site.releaseOf(id) !== target) await this.#machines.restart(id, target);
+    await this.#operator.openAll();
+    if (!(await this.#callers.leave(site.openGroups))) throw new Alarm();
+    for (const group of site.openGroups)
+      for (const id of site.members)
+        await this.#machines.persist(`${group.name} fails on ${id}`, async () => {
+          const { error } = await this.#callers.depositOn(id, group, this.#callers.command("deposit"));
+          return error ?? (await this.#callers.read(id, group, "ranking")).error;
+        });
+    await site.sleep(noticeMs);
+    if (site.isAlarmed) throw new Alarm();
+    for (const group of site.openGroups) await this.#auditGroup(group);
+    if (site.program.breaks === "query" && target === 2) this.#demandWarning("query");
+  }
+
+  async #auditGroup(group: Group): Promise<void> {
+    const site = this.#site;
+    const answers = new Map<NodeId, View | undefined>();
+    for (const id of site.members)
+      await this.#machines.persist(`${group.name} gives no answer on ${id}`, async () => {
+        const { value, error } = await this.#callers.read(id, group, "ledger", true);
+        answers.set(id, value);
+        return error;
+      });
+    const [first, ...others] = answers.values();
+    if (!others.every((answer) => isDeepStrictEqual(answer, first))) {
+      const lines = [...answers].map(
+        ([id, answer]) => `${id}: ${show({ ...answer, ledger: answer!.ledger.filter(({ fee }) => fee) })}`,
+      );
+      site.violate("different answers", [`the members of ${group.name} differ:`, ...lines].join("\n"));
+    }
+    if (site.settings.shape === "service") await this.#auditFeed(group);
+  }
+
+  /** The feed has one event for each deposit, in the ledger's order. */
+  async #auditFeed({ name, books }: Group): Promise<void> {
+    const site = this.#site;
+    const { value, error } = await site.call(pick(site.random, site.members), async ({ calls }) => {
+      const ids: number[] = [];
+      for await (const { event } of calls.get(name)!.changes!(wait))
+        if (ids.push(event.id) === books.order.length) break;
+      return ids;
+    });
+    if (!isDeepStrictEqual(value, books.order))
+      site.violate(
+        "wrong answer",
+        `the feed of ${name} gives ${error ?? value}, but the deposits are ${books.order}`,
+      );
+  }
+
+  /** After the new command, the first release must stop without an answer, and the second must start again. */
+  async #rollBackTooLate(): Promise<void> {
+    const site = this.#site;
+    const id = pick(site.random, site.members);
+    await this.#machines.replaceProcess(id, 1);
+    const { error } = await site.call(id, ({ members }) => members.get(mainGroup)!.barrier(wait));
+    if (!error || !(await site.until(() => site.stops.has(id), 10_000)))
+      site.violate("late rollback", `${id} runs the first release after a command of the second`);
+    await this.#machines.restart(id, 2);
   }
 }
