@@ -3581,6 +3581,9 @@ importers:
       '@coterie/raft':
         specifier: workspace:*
         version: link:../../packages/protocols/raft
+      '@coterie/service-kit':
+        specifier: workspace:*
+        version: link:../../packages/services/service-kit
       '@coterie/simulation':
         specifier: workspace:*
         version: link:../../packages/testing/simulation

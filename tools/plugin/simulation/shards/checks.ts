@@ -19,7 +19,7 @@ export function whyMisplaced(
   for (const { name, number, voters, members } of shards) {
     const planned = places[number]!.toSorted().join();
     const holds = (id: NodeId): boolean => stage.world.node(id)?.logs?.stored.includes(name) === true;
-    const holders = stage.world.ids.filter(holds).join();
+    const holders = stage.world.ids.filter(holds).sort().join();
     if (voters.toSorted().join() !== planned || members!.learners.length > 0)
       return `${name} has ${voters} / ${members?.learners}, not ${planned}`;
     if (holders !== planned) return `${name} is stored on ${holders}, not on ${planned}`;
@@ -122,4 +122,27 @@ export function describeReplicas({ stage: { world }, shards }: Cluster): string 
     ];
   };
   return shards.flatMap((shard) => world.ids.flatMap((id) => linesOf(shard, id))).join("\n");
+}
+
+/** Each node must lead its share of the shards, give or take one. */
+export function whyLeadersAreUneven(cluster: Cluster): string | undefined {
+  const { ids, shards } = cluster;
+  const led = ids.map((id) => cluster.shardsLedBy(id));
+  const share = shards.length / ids.length;
+  return led.every((count) => Math.abs(count - share) <= 1) ? undefined : `${ids} lead ${led} of the shards`;
+}
+
+/** If the zones allow it, each shard must keep a majority without any one of them. */
+export function whyZoneIsVital({ ids, machines, shards }: Cluster): string | undefined {
+  const zonesOf = (nodes: readonly NodeId[]): NodeId[][] => [
+    ...Map.groupBy(nodes, (id) => machines.get(id)!.zone ?? id).values(),
+  ];
+  for (const { name, voters } of shards) {
+    const spare = (voters.length - 1) >> 1;
+    const room = zonesOf(ids).reduce((sum, { length }) => sum + Math.min(length, spare), 0);
+    const vital = zonesOf(voters).find(({ length }) => length > spare);
+    if (vital && room >= voters.length)
+      return `${name} has the voters ${voters}, of which ${vital} share a zone`;
+  }
+  return undefined;
 }

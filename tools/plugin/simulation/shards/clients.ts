@@ -1,60 +1,28 @@
-// The clients' calls, and the checks of their results.
-import { checkLinearizable, illegal, type Model, type Operation as Step } from "@coterie/checker";
+// The clients' calls, and the checks that need only one result.
 import { commitAll } from "@coterie/commit";
 import type { Random } from "@coterie/host";
 import { type Operation, pick, shuffle } from "@coterie/simulation";
-import { accountCount, type Command } from "./accounts.ts";
+import { type Answer, type Command, paddingOf, type Query, type Result } from "./accounts.ts";
+import { type Call, Calls, type Order } from "./calls.ts";
 import type { Bank, Cluster, ShardNode } from "./cluster.ts";
-import type { Change, ShardRecord } from "./shard-record.ts";
 
-/** One command, or the two legs of a transfer. With a key, it may have several calls. */
-interface Order {
-  readonly id: string;
-  readonly key: string | undefined;
-  readonly commands: readonly Command[];
-  readonly calls: Call[];
-}
+export type Leg = Omit<Command, "id">;
+export type CallError = Error & { readonly mayCommit?: boolean; readonly reason?: string };
 
-interface Call {
-  readonly invokedAt: number;
-  completedAt?: number;
-  /** `failed`: its error has `mayCommit: false`. */
-  outcome: "ok" | "refused" | "reused" | "failed" | "unknown";
-  /** The change that a single command has returned. */
-  result?: string | undefined;
-}
-
-interface Access {
-  readonly shard: number;
-  readonly op: "change" | "read";
-}
-
-/** Each change gets the next number of its shard, and a read returns the latest number. */
-const numbering: Model<number, Access, number> = {
-  name: "shard",
-  initial: () => 0,
-  partition: ({ shard }) => shard,
-  readOnly: ({ op }) => op === "read",
-  step(state, { op }, output) {
-    const next = op === "change" ? state + 1 : state;
-    return output === next ? next : illegal;
-  },
-};
-
+const accountCount = 6;
 /** The errors that a call may have under faults. */
 const expectedErrors = ["TimeoutError", "BusyError", "StoppedError", "MemberRefusedError"];
 
 export class Clients {
+  readonly calls: Calls;
   readonly #cluster: Cluster;
   readonly #random: Random;
   readonly #history: Operation<unknown>[];
-  readonly #orders: Order[] = [];
-  readonly #reads: Step<Access, number>[] = [];
   /** The calls that have not ended, with their processes. */
   readonly #open: Map<Call, ShardNode> = new Map();
-  #ids = 0;
 
   constructor(cluster: Cluster, history: Operation<unknown>[]) {
+    this.calls = new Calls(cluster);
     this.#cluster = cluster;
     this.#random = cluster.stage.world.random.fork("clients");
     this.#history = history;
@@ -78,44 +46,101 @@ export class Clients {
       "repeat",
       "reuse",
     ] as const);
-    const earlier = this.#orders.filter(({ key }) => key).at(-random.between(1, pick(random, [2, 12])));
-    const account = random.between(0, accountCount - 1);
-    if (kind === "read") void this.#read(node, bank, account, timeoutMs);
-    else if (kind === "repeat" && earlier) void this.#send(node, bank, earlier, timeoutMs);
+    const earlier = this.drawEarlier();
+    if (kind === "read") void this.read(node, bank, { account: this.drawAccount() }, timeoutMs);
+    else if (kind === "repeat" && earlier) void this.send(node, bank, earlier, timeoutMs);
     else if (kind === "reuse" && earlier && random.float() < 0.3)
-      void this.#send(node, bank, this.#order(earlier.commands, earlier.key), timeoutMs);
+      void this.send(node, bank, this.order(earlier.commands, earlier.key), timeoutMs);
+    else if (kind === "transfer" && random.float() < 0.4) this.#repeatDuringCommit(node, bank);
     else {
-      const amount = random.between(1, 5);
-      const to = (account + random.between(1, accountCount - 1)) % accountCount;
-      const legs = [{ account, amount: kind === "change" && random.float() < 0.4 ? amount : -amount }];
-      if (kind !== "change") legs.push({ account: to, amount });
-      const key = random.float() < 0.7 ? `k${this.#ids + 1}` : undefined;
-      void this.#send(node, bank, this.#order(legs, key), timeoutMs);
+      const key = random.float() < 0.7 ? this.newKey() : undefined;
+      void this.send(node, bank, this.order(this.drawLegs(kind !== "change"), key), timeoutMs);
     }
   }
 
-  /** Makes a call that nothing refuses, and that reaches each shard. Throws unless it succeeds. */
-  async probe(node: ShardNode, bank: Bank): Promise<void> {
-    const legs = this.#cluster.shards.map(({ number }) => ({ account: number, amount: 1 }));
-    const error = await this.#send(node, bank, this.#order(legs, undefined), 5_000);
+  drawAccount(): number {
+    return this.#random.between(0, accountCount - 1);
+  }
+
+  drawLegs(isTransfer: boolean): Leg[] {
+    const random = this.#random;
+    const [account, amount] = [this.drawAccount(), random.between(1, 5)];
+    if (!isTransfer) return [{ account, amount: random.float() < 0.4 ? amount : -amount }];
+    const to = (account + random.between(1, accountCount - 1)) % accountCount;
+    return [
+      { account, amount: -amount },
+      { account: to, amount },
+    ];
+  }
+
+  /** A recent order with a key. */
+  drawEarlier(): Order | undefined {
+    const random = this.#random;
+    return this.calls.orders.filter(({ key }) => key).at(-random.between(1, pick(random, [2, 12])));
+  }
+
+  newKey(): string {
+    return `k${this.calls.orders.length + 1}`;
+  }
+
+  /** One shard gets a transfer's commit late. Once the other has applied it, other nodes repeat the call. */
+  #repeatDuringCommit(node: ShardNode, bank: Bank): void {
+    const [cluster, random] = [this.#cluster, this.#random];
+    const { world } = cluster.stage;
+    const account = this.drawAccount();
+    const [prompt, late] = [
+      { account, amount: 1 },
+      { account: account + 1, amount: 1 },
+    ];
+    const order = this.order(shuffle(random, [prompt, late]), this.newKey());
+    const untilMs = world.now + pick(random, [150, 500, 1_500]);
+    cluster.recordOf(late).commitsWaitUntilMs = untilMs;
+    void this.send(node, bank, order, 3_000);
+    const repeat = (): void => {
+      if (world.now >= untilMs) return;
+      if (!this.#isApplied(order.id, prompt)) return world.at(world.now + 20, repeat);
+      cluster.stage.count("repeat during a commit");
+      for (const other of shuffle(
+        random,
+        cluster.serving.filter((one) => one !== node),
+      ).slice(0, 2))
+        world.on(other.host.id, () => void this.send(other, other.bank, order, 3_000));
+    };
+    repeat();
+  }
+
+  /** Makes calls that nothing refuses, and that reach each shard. Throws unless they succeed. */
+  async probe(node: ShardNode, bank: Bank, more: Partial<Leg> = {}): Promise<void> {
+    const legs = this.#cluster.shards.map(({ number }) => ({ account: number, amount: 1, ...more }));
+    const error = await this.#credit(node, bank, legs);
     if (error) throw error;
+  }
+
+  async #credit(node: ShardNode, bank: Bank, legs: readonly Leg[]): Promise<Error | undefined> {
+    const orders = (bank.coordinator ? [legs] : legs.map((leg) => [leg])).map((one) =>
+      this.order(one, undefined),
+    );
+    return (await Promise.all(orders.map((order) => this.send(node, bank, order, 5_000)))).find(Boolean);
   }
 
   /** Adds funds to all accounts, and then repeats some orders with keys. Without its key, each would now succeed. */
   async repeatKeys(node: ShardNode, bank: Bank): Promise<void> {
     const keyed = shuffle(
       this.#random,
-      this.#orders.filter(({ key }) => key),
+      this.calls.orders.filter(({ key }) => key),
     ).slice(0, 12);
-    const credits = Array.from({ length: accountCount }, (_, account) => ({ account, amount: 20 }));
-    await this.#send(node, bank, this.#order(credits, undefined), 5_000);
-    await Promise.all(keyed.map((order) => this.#send(node, bank, order, 5_000)));
+    await this.#credit(
+      node,
+      bank,
+      Array.from({ length: accountCount }, (_, account) => ({ account, amount: 20 })),
+    );
+    await Promise.all(keyed.map((order) => this.send(node, bank, order, 5_000)));
   }
 
-  #order(legs: readonly Omit<Command, "id">[], key: string | undefined): Order {
-    const id = `o${++this.#ids}`;
-    const order = { id, key, commands: legs.map((leg) => ({ ...leg, id })), calls: [] };
-    this.#orders.push(order);
+  order(legs: readonly Leg[], key: string | undefined, cause?: Order): Order {
+    const id = `o${this.calls.orders.length + 1}`;
+    const order = { id, key, commands: legs.map((leg) => ({ ...leg, id })), calls: [], cause };
+    this.calls.orders.push(order);
     return order;
   }
 
@@ -127,165 +152,115 @@ export class Clients {
     return (outcome) => (this.#history[at] = { ...begun, completedAt: world.now, outcome });
   }
 
+  /** Makes a call without recording it. */
+  perform(
+    { ledger, coordinator }: Bank,
+    { key, commands }: Pick<Order, "key" | "commands">,
+    timeoutMs: number,
+  ): Promise<Result | undefined> {
+    if (commands.length === 1) return ledger.propose(commands[0]!, { key, timeoutMs });
+    const staged = commands.map((command) => ledger.stage(command));
+    return commitAll(coordinator!, staged, { key, timeoutMs }).then(() => undefined);
+  }
+
   /** Resolves with the call's error, if it has one. */
-  async #send(node: ShardNode, bank: Bank, order: Order, timeoutMs: number): Promise<Error | undefined> {
+  async send(node: ShardNode, bank: Bank, order: Order, timeoutMs: number): Promise<CallError | undefined> {
     const cluster = this.#cluster;
     const { stage } = cluster;
-    const { ledger, coordinator } = bank;
     const { id, key, commands } = order;
     const call: Call = { invokedAt: stage.world.now, outcome: "unknown" };
     order.calls.push(call);
     this.#open.set(call, node);
     const end = this.#report(commands.length > 1 ? "transfer" : "change");
-    const choiceOf = (command: Command): { shard: number } => ({ shard: cluster.recordOf(command).number });
-    let error: (Error & { mayCommit?: boolean }) | undefined;
-    const result = await (commands.length > 1
-      ? commitAll(
-          coordinator,
-          commands.map((command) => ledger.stage(command, choiceOf(command))),
-          { key, timeoutMs },
-        )
-      : ledger.propose(commands[0]!, { key, timeoutMs, ...choiceOf(commands[0]!) })
-    ).catch((thrown: Error): undefined => {
-      error = thrown;
-    });
+    let error: CallError | undefined;
+    const result = await Promise.try(() => this.perform(bank, order, timeoutMs)).catch(
+      (thrown: Error): undefined => {
+        error = thrown;
+      },
+    );
     this.#open.delete(call);
     if (!cluster.isAlive(node)) return error;
-    Object.assign(call, { completedAt: stage.world.now, outcome: outcomeOf(error), result });
+    Object.assign(call, { completedAt: stage.world.now, outcome: outcomeOf(error), result: result?.name });
     end(call.outcome === "ok" || call.outcome === "unknown" ? call.outcome : "failed");
-    stage.world.trace?.add({
-      what: "note",
-      node: node.host.id,
-      text: `${id} ${key}: ${error ?? result ?? "ok"}`,
-    });
-    if (error && ["failed", "unknown"].includes(call.outcome) && !expectedErrors.includes(error.name))
-      stage.violate("unexpected error", `${id} on ${node.host.id}: ${error.stack}`);
-    if (typeof result === "string" && !result.startsWith(`${id}:`))
-      stage.violate("wrong result", `${id} has got the result of ${result}`);
-    if (!error && commands.length > 1) this.#checkVisible(order);
+    const text = `${id} ${key}: ${error ?? result?.name ?? "ok"}`.slice(0, 300);
+    stage.world.trace?.add({ what: "note", node: node.host.id, text });
+    if (error) this.#checkError(node, order, error);
+    else if (commands.length > 1) this.#checkVisible(order);
+    else if (!result?.name.startsWith(`${id}:`))
+      stage.violate("wrong result", `${id} has got the result of ${result?.name}`);
+    else if (result.padding !== paddingOf(result.name, commands[0]!.replyBytes))
+      stage.violate("wrong result", `the result of ${id} has other content`);
     // Another node reads at once, because a replica that is behind soon catches up.
     const { account } = commands.at(-1)!;
-    if (!error && this.#random.float() < 0.5)
+    if (!error && this.#open.size < 50 && this.#random.float() < 0.5)
       stage.world.on(pick(this.#random, cluster.ids), (other) => {
-        if (other.bank) void this.#read(other, other.bank, account, 3_000);
+        if (other.bank) void this.read(other, other.bank, { account }, 3_000);
       });
     return error;
   }
 
+  #checkError(node: ShardNode, { id, commands }: Order, error: CallError): void {
+    const { stage } = this.#cluster;
+    const outcome = outcomeOf(error);
+    const isReason = ({ replyBytes }: Command): boolean =>
+      error.reason!.endsWith(`): ${paddingOf(id, replyBytes)}`);
+    if (outcome === "refused" && !commands.some(isReason))
+      stage.violate("wrong refusal", `${id} has got another reason: ${error.reason!.slice(0, 100)}`);
+    const isEarly = error.name === "MembersBehindError" && commands.some(({ since }) => since);
+    const isExcused = isEarly || expectedErrors.includes(error.name) || this.#cluster.mistake;
+    if (["failed", "unknown"].includes(outcome) && !isExcused)
+      stage.violate("unexpected error", `${id} on ${node.host.id}: ${error.stack}`);
+  }
+
+  #isApplied(id: string, leg: Leg): boolean {
+    const { byName } = this.#cluster.recordOf(leg);
+    return byName.values().some((change) => change.id === id && change.account === leg.account);
+  }
+
   #checkVisible({ id, commands }: Order): void {
-    for (const command of commands) {
-      const { name, byName } = this.#cluster.recordOf(command);
-      if (!byName.values().some((change) => change.id === id))
-        this.#cluster.stage.violate(
-          "not visible",
-          `commitAll of ${id} has resolved before ${name} has applied it`,
-        );
-    }
-  }
-
-  async #read(node: ShardNode, { ledger }: Bank, account: number, timeoutMs: number): Promise<void> {
-    const { world } = this.#cluster.stage;
-    const shard = this.#cluster.recordOf({ account });
-    const [invokedAt, end] = [world.now, this.#report("read")];
-    const last = await ledger.read({ account }, { shard: shard.number, timeoutMs }).catch(() => undefined);
-    if (last === undefined || !this.#cluster.isAlive(node)) return;
-    end("ok");
-    this.#reads.push(this.#step(shard, "read", invokedAt, world.now, shard.numberOf(last)));
-  }
-
-  #step(
-    shard: ShardRecord,
-    op: Access["op"],
-    from: number,
-    to: number,
-    output: number,
-  ): Step<Access, number> {
-    const input = { shard: shard.number, op };
-    return { process: ++this.#ids, input, invokedAt: from, completedAt: to, outcome: "ok", output };
-  }
-
-  /** Judges all calls. No shard may have lost data, and no transaction may be prepared. */
-  judge(): void {
-    const { stage, shards } = this.#cluster;
-    const changes = this.#changes();
-    const steps = [...this.#reads];
-    for (const order of this.#orders)
-      for (const [leg, command] of order.commands.entries()) {
-        const own = changes(command);
-        if (own.length !== changes(order.commands[0]!).length)
-          stage.violate(
-            "not atomic",
-            `leg ${leg} of ${order.id} was applied ${own.length} times, unlike leg 0`,
-          );
-        if (own.length === 0 && order.calls.some(({ outcome }) => outcome === "ok"))
-          stage.violate("lost write", `${order.id} has succeeded, but no shard has applied it`);
-        for (const [at, change] of own.entries()) steps.push(this.#stepOf(order, change, at));
-      }
-    this.judgeEffects();
-    for (const [key, orders] of Map.groupBy(this.#orders, (order) => order.key))
-      if (key !== undefined) this.#judgeKey(key, orders, changes);
-    if (stage.stop()) return;
-    const { verdict, violation } = checkLinearizable(steps, numbering);
-    if (verdict === "linearizable") return;
-    const blocked = JSON.stringify(steps[violation?.blocked ?? -1]);
-    stage.violate("not linearizable", `${shards[Number(violation?.part)]?.name} is ${verdict} at ${blocked}`);
-  }
-
-  /** Returns a function that finds the changes of a command in the present histories. */
-  #changes(): (command: Command) => Change[] {
-    const all = this.#cluster.shards.flatMap(({ history }) => history);
-    const byCommand = Map.groupBy(all, ({ id, account }) => `${id}:${account}`);
-    return ({ id, account }) => byCommand.get(`${id}:${account}`) ?? [];
-  }
-
-  /** A change takes effect before any call reports it. A transfer has no result, so its success stands for its first change. */
-  #stepOf({ calls }: Order, change: Change, at: number): Step<Access, number> {
-    const reports = calls.filter(
-      ({ outcome, result }) => outcome === "ok" && (result ? result === change.name : at === 0),
+    const missing = commands.find((command) => !this.#isApplied(id, command));
+    if (missing === undefined) return;
+    const { name } = this.#cluster.recordOf(missing);
+    this.#cluster.stage.violate(
+      "not visible",
+      `commitAll of ${id} has resolved before ${name} has applied it`,
     );
-    const to = Math.min(this.#cluster.stage.world.now, ...reports.map(({ completedAt }) => completedAt!));
-    return this.#step(this.#cluster.recordOf(change), "change", calls[0]!.invokedAt, to, change.number);
   }
 
-  /** Judges what holds even after a loss: a call takes effect at most once, and not at all if its error says so. */
-  judgeEffects(): void {
-    const { stage, lowest } = this.#cluster;
-    const changes = this.#changes();
-    for (const { id, key, commands, calls } of this.#orders)
-      for (const command of commands) {
-        const own = changes(command);
-        const possible = calls.filter(({ outcome }) => outcome === "ok" || outcome === "unknown").length;
-        if (own.length > possible)
-          stage.violate(
-            possible === 0 ? "effect of a failed call" : "applied twice",
-            `${id} has the changes ${own.map(({ name }) => name)}, but its calls are ${JSON.stringify(calls)}`,
-          );
-        const early = own.find(({ time }, at) => at > 0 && time - own[at - 1]!.time < lowest.keyTimeoutMs);
-        if (early)
-          stage.violate("key forgotten", `${early.name} repeats ${id} before key ${key} has expired`);
-      }
+  /** Resolves with the read's error, if it has one. */
+  async read(
+    node: ShardNode,
+    { ledger }: Bank,
+    query: Query,
+    timeoutMs: number,
+  ): Promise<CallError | undefined> {
+    const [invokedAt, end] = [this.#cluster.stage.world.now, this.#report("read")];
+    const answer = await ledger.read(query, { timeoutMs }).catch((error: Error) => ({ error }));
+    if ("error" in answer) return answer.error;
+    if (!this.#cluster.isAlive(node)) return undefined;
+    end("ok");
+    const why = this.#whyWrong(query, answer);
+    if (why)
+      this.#cluster.stage.violate("wrong answer", `${JSON.stringify(query)} on ${node.host.id}: ${why}`);
+    this.calls.onRead(this.#cluster.recordOf(query), invokedAt, answer.name);
+    return undefined;
   }
 
-  /** Log time is never faster than the world's time, so a key lasts at least for its timeout after its first call. */
-  #judgeKey(key: string, orders: readonly Order[], changes: (command: Command) => Change[]): void {
-    const { stage, lowest } = this.#cluster;
-    const expiresAt = orders[0]!.calls[0]!.invokedAt + lowest.keyTimeoutMs;
-    const outcomes = new Set<string>();
-    for (const { id, commands, calls } of orders) {
-      const nameOf = (change: string | undefined): string => (commands.length > 1 ? id : change!);
-      for (const { name, atMs } of changes(commands[0]!)) if (atMs < expiresAt) outcomes.add(nameOf(name));
-      for (const { outcome, result, completedAt = expiresAt } of calls) {
-        if (outcome === "reused" && orders.length === 1)
-          stage.violate("key", `${id} has got KeyReusedError, but only it has used key ${key}`);
-        if (completedAt < expiresAt && outcome === "ok") outcomes.add(nameOf(result));
-        if (completedAt < expiresAt && outcome === "refused") outcomes.add(`a refusal of ${id}`);
-      }
-    }
-    if (outcomes.size > 1) stage.violate("key", `key ${key} has the outcomes ${[...outcomes].join(" and ")}`);
+  #whyWrong(query: Query, { name, padding, total, amounts }: Answer): string | undefined {
+    const shard = this.#cluster.recordOf(query);
+    const change = name === "" ? { total: 0, amounts: [] } : shard.byName.get(name);
+    if (change === undefined) return `${name} is no change of ${shard.name}`;
+    const expected = query.since ? 100 * change.total : change.total;
+    if (total !== expected) return `the total after ${name} is ${total}, not ${expected}`;
+    if (padding !== paddingOf(name, query.replyBytes)) return "it has other content";
+    // A query that sorts the state answers in its own order, so the list is judged again after the rollback.
+    if (this.#cluster.mistake?.is === "sortingQuery" || String(amounts) === String(change.amounts))
+      return undefined;
+    return `the first amounts after ${name} are ${amounts}, not ${change.amounts}`;
   }
 }
 
-function outcomeOf(error: (Error & { mayCommit?: boolean }) | undefined): Call["outcome"] {
+export function outcomeOf(error: CallError | undefined): Call["outcome"] {
   if (error === undefined) return "ok";
   if (error.name === "RefusedError") return "refused";
   if (error.name === "KeyReusedError") return "reused";

@@ -1,6 +1,7 @@
 // Consumers of the change feeds. Each stores its position outside the cluster, and continues on one node after another.
 import { type Random, sleep } from "@coterie/host";
 import { pick } from "@coterie/simulation";
+import { type Event, eventBytesOf, paddingOf } from "./accounts.ts";
 import type { Bank, Cluster, ShardNode } from "./cluster.ts";
 import type { ShardRecord } from "./shard-record.ts";
 
@@ -12,6 +13,8 @@ export class Consumer {
   readonly #random: Random;
   /** The last change that it has seen. */
   #last = "";
+  /** How many events of that change it has not seen. */
+  #left = 0;
   #position: string | undefined;
   /** The position of each change that it has seen. */
   readonly #seen: Map<string, string> = new Map();
@@ -27,11 +30,16 @@ export class Consumer {
     this.#random = random;
   }
 
+  hasSeen(id: string): boolean {
+    return this.#seen.keys().some((name) => name.startsWith(`${id}:`));
+  }
+
   /** Why it has not seen its whole feed, or undefined. */
   get whyBehind(): string | undefined {
     const { name, history } = this.#shard;
     const last = history.at(-1)?.name ?? "";
-    return this.#last === last ? undefined : `a consumer of ${name} is at "${this.#last}", not at "${last}"`;
+    if (this.#last === last && this.#left === 0) return undefined;
+    return `a consumer of ${name} is ${this.#left} events before the end of "${this.#last}", not at "${last}"`;
   }
 
   /** Follows the feed on this node for a while, unless it does so elsewhere. */
@@ -42,7 +50,7 @@ export class Consumer {
     const turn = new AbortController();
     clock.wake(clock.now() + pick(this.#random, [500, 2_000, 6_000]), () => turn.abort());
     await this.#follow(node, bank, turn.signal).catch((error: Error) => {
-      if (!this.#cluster.isAlive(node) || error === turn.signal.reason) return;
+      if (!this.#cluster.isAlive(node) || node.isClosing || error === turn.signal.reason) return;
       if (error.name === "PositionLostError") this.#onLost();
       else this.#cluster.stage.violate("unexpected error", `a feed on ${node.host.id}: ${error.stack}`);
     });
@@ -51,18 +59,35 @@ export class Consumer {
   }
 
   async #follow(node: ShardNode, { ledger }: Bank, signal: AbortSignal): Promise<void> {
-    const { number: shard, name, byName } = this.#shard;
+    const shard = this.#shard.number;
     if (this.#isLost) {
       const { answer, position } = await ledger.readAt({ account: shard }, { shard, signal });
-      [this.#last, this.#position, this.#isLost] = [answer, position, false];
+      [this.#last, this.#left, this.#position, this.#isLost] = [answer.name, 0, position, false];
     }
     for await (const { event, position } of ledger.changes({ shard, after: this.#position, signal })) {
       if (!this.#cluster.isAlive(node)) return;
-      if (byName.get(event)?.after !== this.#last)
-        this.#cluster.stage.violate("feed", `a consumer of ${name} gets ${event} after "${this.#last}"`);
-      [this.#last, this.#position] = [event, position];
-      this.#seen.set(event, position);
+      this.#onEvent(event);
+      this.#position = position;
+      if (this.#left === 0) this.#seen.set(event.name, position);
     }
+  }
+
+  #onEvent({ name, part, padding }: Event): void {
+    const violate = (text: string): void =>
+      this.#cluster.stage.violate(
+        "feed",
+        `a consumer of ${this.#shard.name} gets event ${part} of ${name} ${text}`,
+      );
+    const change = this.#shard.byName.get(name);
+    if (change === undefined) return violate("before any replica has applied it");
+    const sizes = eventBytesOf(change);
+    const isNext =
+      this.#left > 0
+        ? name === this.#last && part === sizes.length - this.#left
+        : change.after === this.#last && part === 0;
+    if (!isNext) violate(`after "${this.#last}", of which ${this.#left} events were left`);
+    if (padding !== paddingOf(`${part}${name}`, sizes[part])) violate("with other content");
+    [this.#last, this.#left] = [name, sizes.length - part - 1];
   }
 
   /** Returns a consumer that has stopped at the first lost change. The shard has probably given its number to another one. */
@@ -76,7 +101,8 @@ export class Consumer {
 
   #onLost(): void {
     const { stage, lowest } = this.#cluster;
-    const behind = this.#shard.history.length - this.#shard.numberOf(this.#last);
+    const later = this.#shard.history.slice(this.#shard.numberOf(this.#last));
+    const behind = later.reduce((sum, change) => sum + eventBytesOf(change).length, this.#left);
     stage.count(behind > lowest.eventsMax ? "position dropped" : "position lost");
     if (behind <= lowest.eventsMax) this.#doubtful.push(this.#last);
     this.#isLost = true;

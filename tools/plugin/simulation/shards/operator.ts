@@ -2,7 +2,8 @@
 // zones and numbers of replicas at any time. Only `loseMajority` and `restoreAll` give up data.
 import type { NodeId, Random } from "@coterie/host";
 import { pick, type Settings, type Stage, shuffle } from "@coterie/simulation";
-import { type Cluster, newFolder, type Release, type ShardNode } from "./cluster.ts";
+import { firstCode } from "./accounts.ts";
+import { type Cluster, newFolder, type Options, type Release, type ShardNode } from "./cluster.ts";
 
 type Backup = ReturnType<Stage<ShardNode>["world"]["backUp"]>;
 
@@ -19,17 +20,18 @@ export class Operator {
   constructor(cluster: Cluster, settings: Settings, random: Random) {
     this.#cluster = cluster;
     this.#settings = settings;
-    this.release = this.#drawRelease(random);
-    for (const id of cluster.stage.world.ids.slice(0, Number(settings.founders))) this.#install(id, random);
+    this.release = { options: this.drawOptions(random), code: firstCode, additions: [] };
+    for (const id of cluster.stage.world.ids.slice(0, Number(settings.founders))) this.install(id, random);
   }
 
-  #drawRelease(random: Random): Release {
-    const { replicasMin, keyTimeoutMsMin } = this.#settings;
+  drawOptions(random: Random): Options {
+    const { replicasMin, replicasMax = 5, keyTimeoutMsMin, keysMin = 6, sizes = "small" } = this.#settings;
+    const replicas = pick(random, [1, 2, 3, 3, 4, 5]);
     return {
       keyTimeoutMs: pick(random, [Number(keyTimeoutMsMin), 60_000]),
-      keysMax: pick(random, [6, 1_000, 1_000]),
-      eventsMax: pick(random, [4, 16, 1_000]),
-      replicas: Math.max(Number(replicasMin), pick(random, [1, 2, 3, 3, 4, 5])),
+      keysMax: pick(random, sizes === "small" ? [Number(keysMin), 1_000, 1_000] : [1_000, 1_000_000]),
+      eventsMax: pick(random, sizes === "small" ? [4, 16, 1_000] : [2_000, 50_000]),
+      replicas: Math.min(Number(replicasMax), Math.max(Number(replicasMin), replicas)),
     };
   }
 
@@ -37,7 +39,7 @@ export class Operator {
     return this.#settings.zones ? pick(random, ["a", "b", "c"]) : undefined;
   }
 
-  #install(id: NodeId, random: Random): void {
+  install(id: NodeId, random: Random): void {
     this.#cluster.machines.set(id, {
       release: this.release,
       zone: this.#drawZone(random),
@@ -52,10 +54,20 @@ export class Operator {
 
   /** Makes a call on a node. Returns why it has failed, or undefined. */
   async ask(id: NodeId, act: (node: Required<ShardNode>) => Promise<unknown>): Promise<string | undefined> {
+    if (this.#cluster.stage.world.node(id)?.bank === undefined)
+      return `${id} is down, or its part is not open`;
+    return this.askStack(id, act as never);
+  }
+
+  /** Like `ask`, for a call that needs no open part. */
+  async askStack(
+    id: NodeId,
+    act: (node: Required<Pick<ShardNode, "stack">>) => Promise<unknown>,
+  ): Promise<string | undefined> {
     const { stage } = this.#cluster;
     const { world } = stage;
     const node = world.node(id);
-    if (node?.bank === undefined) return `${id} is down, or its part is not open`;
+    if (node?.stack === undefined) return `${id} is down`;
     let ending: { readonly why?: string } | undefined;
     world.on(id, () =>
       act(node as Required<ShardNode>).then(
@@ -65,6 +77,18 @@ export class Operator {
     );
     await world.until(() => ending !== undefined || world.node(id) !== node || stage.stop(), 40_000);
     return ending === undefined ? `${id} has not answered` : ending.why;
+  }
+
+  /** Stops a node cleanly. */
+  async stop(id: NodeId): Promise<void> {
+    const { stage } = this.#cluster;
+    const node = stage.world.node(id);
+    if (node?.stack) {
+      node.isClosing = true;
+      const why = await this.askStack(id, ({ stack }) => stack.close());
+      if (why !== undefined && stage.world.isUp(id)) stage.violate("close fails", why);
+    }
+    stage.world.crash(id, "process");
   }
 
   /** Starts a node again, with the current release. `change` runs while it is down. */
@@ -86,7 +110,7 @@ export class Operator {
 
   /** Moves some or all nodes to a new release. */
   async ship(random: Random): Promise<void> {
-    this.release = this.#drawRelease(random);
+    this.release = { ...this.release, options: this.drawOptions(random) };
     const [stops, restMs] = [random.float() < 0.5, pick(random, [0, 300, 1_000])];
     for (const id of shuffle(random, this.outdated)) {
       this.restart(id, "deploy");
@@ -131,16 +155,16 @@ export class Operator {
     const { machines, stage } = this.#cluster;
     const id = stage.world.ids.find((one) => !machines.has(one));
     if (id === undefined || !(await this.#mayChange())) return;
-    this.#install(id, random);
+    this.install(id, random);
     this.restart(id, "add");
   }
 
   async replace(random: Random): Promise<void> {
     const id = pick(random, this.#cluster.ids);
-    if (await this.#maySpare(id)) this.#empty(id);
+    if (await this.#maySpare(id)) this.empty(id);
   }
 
-  #empty(id: NodeId): void {
+  empty(id: NodeId): void {
     const { machines, stage } = this.#cluster;
     machines.get(id)!.folder = newFolder();
     this.restart(id, "replace", () => stage.world.wipe(id));
@@ -229,7 +253,7 @@ export class Operator {
       this.restart(id, "recover");
     }
     await this.rest(pick(random, [0, 2_000]));
-    for (const id of lost) this.#empty(id);
+    for (const id of lost) this.empty(id);
   }
 
   /** The node with the most complete log of a shard. */

@@ -2,11 +2,14 @@
 import type { NodeId } from "@coterie/host";
 import type { LeaderInspection } from "@coterie/log-engine";
 import type { Stage } from "@coterie/simulation";
-import type { Applied } from "./accounts.ts";
+import { type Applied, amountsMax, firstBalance } from "./accounts.ts";
 
 export interface Change extends Applied {
   /** Its place in its history, from 1. */
   readonly number: number;
+  /** The sum of all amounts up to it, and the amounts of the first changes. */
+  readonly total: number;
+  readonly amounts: readonly number[];
   /** When a replica has first applied it. */
   readonly atMs: number;
   /** How many losses the shard had by then. */
@@ -27,6 +30,8 @@ export class ShardRecord {
   /** Each node that has been its leader. */
   readonly leaders: Set<NodeId> = new Set();
   highestToken = 0;
+  /** Until this time, the commits of transactions do not reach its replicas. */
+  commitsWaitUntilMs = 0;
   readonly #holders: Map<number, object> = new Map();
   readonly #stage: Pick<Stage<unknown>, "violate"> & { readonly world: { readonly now: number } };
 
@@ -45,6 +50,12 @@ export class ShardRecord {
     return name === "" || this.history[this.numberOf(name) - 1]?.name === name;
   }
 
+  /** The balance of an account after each change, beginning with the empty state. */
+  balancesOf(account: number): number[] {
+    let balance = firstBalance;
+    return [balance, ...this.history.map((one) => (balance += one.account === account ? one.amount : 0))];
+  }
+
   onApply(id: NodeId, applied: Applied): void {
     const { name, after, balance } = applied;
     const at = this.numberOf(after);
@@ -56,7 +67,15 @@ export class ShardRecord {
         `${id} applies ${name} after "${after}" in ${this.name}, whose change ${at + 1} is ${known?.name}`,
       );
     if (known?.name === name) return;
-    const change = { ...applied, number: at + 1, atMs: this.#stage.world.now, losses: this.losses };
+    const { total = 0, amounts = [] } = this.history[at - 1] ?? {};
+    const change = {
+      ...applied,
+      number: at + 1,
+      total: total + applied.amount,
+      amounts: [...amounts, applied.amount].slice(0, amountsMax),
+      atMs: this.#stage.world.now,
+      losses: this.losses,
+    };
     this.history.splice(at, Number.POSITIVE_INFINITY, change);
     this.byName.set(name, change);
   }
