@@ -59,8 +59,6 @@ const leftOut: readonly Op[] = [
   "spreadLoad",
   "crowd",
   "spendSeenMoney",
-  "rewordRefusal",
-  "addReplyField",
   "changeQuery",
   "useCommandEarly",
   "raiseReplicas",
