@@ -9,6 +9,7 @@ export {
   namesOf,
   type StateDigest,
 } from "./digest.ts";
+export { type StateChange, StateImage } from "./images/state-image.ts";
 export { inOnePiece } from "./replica.ts";
 export { reserveOf, reserveStartOf } from "./reserve.ts";
 export { isResultFailure, isThenable } from "./results.ts";
@@ -25,6 +26,5 @@ export { type ShardAccess, shardsKey, shardsOf } from "./service/shard-access.ts
 export { sessionLimits } from "./sessions/session-limits.ts";
 export { mergeChanges } from "./sessions/session-records.ts";
 export { keysIn, textHash } from "./simple/state-hash.ts";
-export { type StateChange, StateImage } from "./simple/state-image.ts";
 export { beginSnapshot } from "./snapshots/snapshot-records.ts";
 export type { QueriedState } from "./state-machine.ts";

@@ -21,7 +21,6 @@ function stateOf() {
 }
 const imageOf = (state, request) =>
   new StateImage(state, { budget: 1_000, guarded: new Map(), keys: [], ...request });
-const undo = (image) => image.undo(() => {});
 
 test("an image undoes each kind of change, and names its field", (t) => {
   for (const [field, change] of [
@@ -39,9 +38,9 @@ test("an image undoes each kind of change, and names its field", (t) => {
   ]) {
     const state = stateOf();
     const image = imageOf(state);
-    t.deepEqual([image.isComplete, undo(image)], [true, []]);
+    t.deepEqual([image.isComplete, image.hasChanged], [true, false]);
     change(state);
-    t.like(undo(image), [{ field, isUndone: true }]);
+    t.like(image.undo(), [{ field, isUndone: true }]);
     t.deepEqual(values().encode(state), values().encode(stateOf()));
   }
 });
@@ -53,11 +52,11 @@ test("an image of a large state stays small, and covers the named keys and the g
   t.true(small.size < 64 && !small.isComplete);
   state.users.get(7).reverse();
   state.scores.reverse();
-  t.like(undo(small), [
+  t.like(small.undo(), [
     { field: "scores", depth: 1, isUndone: false },
     { field: "users", depth: 2, isUndone: true },
   ]);
   const guarded = imageOf(state, { budget: 0, guarded: new Map([["users", 2]]) });
   state.users.get(999).reverse();
-  t.deepEqual([undo(guarded).length, state.users.get(999)], [1, [1, 2]]);
+  t.deepEqual([guarded.undo().length, state.users.get(999)], [1, [1, 2]]);
 });

@@ -96,7 +96,7 @@ export class QueryWatch<Query, Answer> {
       // A new image would include what a running query has changed.
       if (isEnough || last.running > 0) return this.#paid(last, budget);
     }
-    const keys = budget === budgets.least ? [] : keysIn(query);
+    const keys = budget === budgets.least ? [] : [...keysIn(query)];
     const image = new StateImage(queried.state, { budget, guarded: this.#guarded, keys });
     this.#taken = { of: queried, image, budget, running: 0 };
     return this.#paid(this.#taken, budget, 3);
@@ -131,11 +131,10 @@ export class QueryWatch<Query, Answer> {
   }
 
   #check({ of, image }: Taken): void {
-    const changes = image.undo(() =>
-      of.abandonSnapshots(new TypeError(`A query has changed the state during the snapshot. ${advice}`)),
-    );
     if (!image.isComplete) this.#noteUnchecked();
-    if (changes.length > 0) this.#changed(changes);
+    if (!image.hasChanged) return;
+    of.abandonSnapshots(new TypeError(`A query has changed the state during the snapshot. ${advice}`));
+    this.#changed(image.undo());
   }
 
   #noteUnchecked(): void {
