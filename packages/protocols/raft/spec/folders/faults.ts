@@ -20,6 +20,7 @@ import { earlierHistory, listing } from "./starts.ts";
 
 function drawMark(g: Group, node: Node): void {
   g.become(node, Role.follower);
+  node.standsIn = 0;
   const isOriginal = node.log > 0 && node.folder > original && g.is("a copy stays original");
   node.folder = markOf(node.folder) + 1 + (isOriginal ? original : 0);
   if (!g.is("a new mark keeps the promise")) g.dropCharter(node);
@@ -40,6 +41,9 @@ export function replace(g: Group, node: Node, log: Log, term: number): boolean {
     node.charter = g.logs.charter(listing(g, unmarked), "").id;
     node.isOpen = 1;
   }
+  node.isCopy = Number(
+    log !== empty && (scene.voters === 2 || g.is("a copy stands in among three") || scene.changes > 0),
+  );
   node.term = term;
   node.vote = 0;
   node.isBound = Number(log.history === earlierHistory || (node.isBound && log.length > 2));
@@ -61,6 +65,9 @@ function isFragile(g: Group, node: Node, copy: Log): boolean {
   const isTight = (marks: Marks): boolean =>
     2 * (marks.filter((mark) => mark && mark !== noFolder && mark !== anyFolder).length - 1) <=
     marks.filter(Boolean).length;
+  const isPair = scene.nodes === 2 && scene.voters === 2 && scene.changes + scene.adoptions === 0;
+  // The copy stands in, unless the other folder has no entries or it is from before a renewal.
+  if (isPair && copy !== empty && run.faults === 0 && g.nodes.every(({ log }) => log)) return false;
   if (logs.some(({ marks, old }) => isTight(marks) || (old && isTight(old)))) return true;
   // A witness votes only for a member that has its entries.
   return (

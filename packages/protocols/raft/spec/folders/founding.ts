@@ -68,7 +68,10 @@ export function onPresent(g: Group, node: Node, { from, folder, log, extra }: Me
     const [own, theirs] = [g.logOf(node), g.logs.at(log)];
     const isAhead = isLater(theirs, own) || (!isLater(own, theirs) && from < node.id);
     if (isAhead && !g.nodes[from]!.isWitness && !g.is("any adopted log wins")) return;
-  } else if (extra) return void promise(g, node, g.logs.at(extra));
+  } else if (extra) {
+    if (!wasDestroyed(g, node, g.logs.at(extra))) promise(g, node, g.logs.at(extra));
+    return;
+  }
   node.heard[from] = folder;
   proceed(g, node);
 }
@@ -77,10 +80,15 @@ export function onCharter(g: Group, node: Node, request: Message): Message | und
   const charter = g.logs.at(request.log);
   if (request.extra) return node.log ? undefined : g.answer(request, Kind.promise, charter.id);
   if (node.charter !== charter.id || !node.isPromised) {
-    if (node.isPromised || !mayJoin(g, node, charter.before!)) return;
+    if (node.isPromised || !mayJoin(g, node, charter.before!) || wasDestroyed(g, node, charter)) return;
     promise(g, node, charter);
   }
   return g.answer(request, Kind.promise, charter.id);
+}
+
+function wasDestroyed(g: Group, node: Node, charter: Log): boolean {
+  const isDestroyed = node.destroyed > 0 && g.logs.at(node.destroyed).history === charter.history;
+  return isDestroyed && !g.is("a destroyed charter is promised again");
 }
 
 function promise(g: Group, node: Node, charter: Log): void {

@@ -1,3 +1,4 @@
+import { destroy } from "./destroying.ts";
 import { adoptAll, recover, replace } from "./faults.ts";
 import { begin, isAbandoned, nextRound } from "./founding.ts";
 import { Group, Kind, type Message, type Node, Role } from "./group.ts";
@@ -16,6 +17,7 @@ import { exchange, kindOf, receive, requestOf } from "./messages.ts";
 import { checkProgress } from "./progress.ts";
 import type { Scene } from "./scene.ts";
 import type { Model, Offer } from "./search.ts";
+import { mayStandIn, standIn } from "./stand-in.ts";
 import { offerStarts } from "./starts.ts";
 
 // The steps that a group can take.
@@ -33,6 +35,9 @@ export function groupModel(scene: Scene): Model {
         if (node.role === Role.leader) offerLeading(g, node, offer);
         offerMessages(g, node, offer);
         if (g.run.faults < scene.faults) offerFaults(g, node, offer);
+        if (mayStandIn(g, node)) offer(`the peers of ${node.name} let it stand in`, () => standIn(g, node));
+        if (node.id < scene.destroys && !(g.run.destroys & (1 << node.id)))
+          offer(`${node.name} destroys the group`, () => destroy(g, node));
         if (g.run.recoveries < scene.recoveries) offerRecoveries(g, node, offer);
       }
       if (g.run.adoptions < scene.adoptions) offer("all folders are adopted", () => adoptAll(g));

@@ -36,6 +36,12 @@ const nodeFields = [
   /** Logs that this node has had, and that are no part of its log. A fault may restore them. */
   "past",
   "older",
+  /** A restored folder that is not listed yet, and whether its peers have agreed that it counts in a group of two. */
+  "isCopy",
+  "standsIn",
+  /** The log or charter that the host remembers from `destroy`, and the one that it really had. */
+  "destroyed",
+  "gaveUp",
 ] as const;
 
 export type Node = Record<(typeof nodeFields)[number], number> & {
@@ -58,6 +64,8 @@ const runFields = [
   "changes",
   "adoptions",
   "recoveries",
+  /** A bit for each node that has destroyed the group. */
+  "destroys",
   /** A lost folder has not been replaced in a committed configuration yet. */
   "isMending",
   /** Something has happened after which the group may wait for its operator. */
@@ -157,10 +165,16 @@ export class Group {
   #isEnough({ heard, reported }: Node, marks: Marks, length: number | undefined): boolean {
     let voters = 0;
     let agreeing = 0;
+    let copies = 0;
     for (let id = 0; id < marks.length; id++) {
       if (marks[id]) voters++;
-      if (this.counts(marks[id], heard[id]!) && reported[id]! >= (length ?? 0)) agreeing++;
+      if (!marks[id] || reported[id]! < (length ?? 0)) continue;
+      if (this.counts(marks[id], heard[id]!)) agreeing++;
+      else if (this.nodes[id]!.standsIn && this.nodes[id]!.folder === heard[id]) copies++;
     }
+    const isPair = voters === 2 && !this.scene.commitQuorum && !this.scene.witness;
+    if (isPair ? agreeing > 0 || this.is("two copies stand in") : this.is("a copy stands in among three"))
+      agreeing += copies;
     const majority = (voters >> 1) + 1;
     const toCommit = Math.min(this.scene.commitQuorum, voters) || majority;
     return agreeing >= (length === undefined ? Math.max(majority, voters - toCommit + 1) : toCommit);
@@ -190,6 +204,7 @@ export class Group {
     node.charter = node.isPromised = node.isOpen = 0;
     if (log.history !== before.history) node.isAdopted = 0;
     if (this.isListed(log, node)) node.isAdopted = 0;
+    if (!log.old && this.isListed(log, node)) node.isCopy = node.standsIn = 0;
   }
 
   dropCharter(node: Node): void {

@@ -1,3 +1,4 @@
+import { checkRefill, shuns } from "./destroying.ts";
 import { type Group, Kind, type Message, type Node, Role } from "./group.ts";
 import {
   anyFolder,
@@ -22,7 +23,7 @@ export function mayCampaign(g: Group, node: Node): boolean {
   const members = g.membersOf(node);
   // After a recovery, only the survivor leads until the other folders are listed.
   if (members.marks[node.id] === anyFolder) return g.is("any folder campaigns after a recovery");
-  if (g.isListed(members, node)) return true;
+  if (g.isListed(members, node) || (node.standsIn && !g.is("a copy never campaigns"))) return true;
   // Its removal may be uncommitted, and then no other log may be long enough.
   const before = cut(members, Math.max(0, members.changedAt - 1));
   return (
@@ -112,6 +113,7 @@ function commit(g: Group, node: Node): void {
 /** Whether the sender's log is of a history that this node neither follows nor votes for. */
 function isStranger(g: Group, node: Node, theirs: Log): boolean {
   const own = g.historyOf(node);
+  if (shuns(g, node, theirs)) return true;
   if (!node.log || own.history === theirs.history) return false;
   // Two leaders may begin with different ids, and the entries of one must give way.
   if (!node.isBound && !own.parent && !g.is("an id binds before a commit")) return false;
@@ -145,6 +147,7 @@ export function onAppend(g: Group, node: Node, request: Message): Message | unde
   g.become(node, Role.follower);
   const listed = theirs.marks[node.id]!;
   if (!node.log && listed && !g.counts(listed, node.folder)) node.folder %= original;
+  if (!node.log) checkRefill(g, node, theirs);
   take(g, node, theirs);
   if (request.extra) node.isBound = 1;
   return g.answer(request, Kind.ack, theirs.id);
@@ -154,7 +157,7 @@ export function onAppend(g: Group, node: Node, request: Message): Message | unde
 export function passCharter(g: Group, leader: Node, node: Node): boolean {
   const charter = cut(g.logOf(leader), 1);
   const isFirst = charter.history === g.logOf(leader).history && !charter.marks.includes(unmarked);
-  if (!isFirst || leader.term < node.term) return false;
+  if (!isFirst || leader.term < node.term || shuns(g, node, g.logOf(leader))) return false;
   g.enterTerm(node, leader.term);
   g.become(node, Role.follower);
   node.charter = charter.id;

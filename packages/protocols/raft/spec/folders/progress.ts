@@ -1,10 +1,12 @@
+import { isHalfDestroyed } from "./destroying.ts";
 import { adoptAll } from "./faults.ts";
-import { begin, nextRound } from "./founding.ts";
+import { begin, isAbandoned, nextRound } from "./founding.ts";
 import { type Group, type Node, Role } from "./group.ts";
 import { append, borrow, campaign, mayBorrow, mayCampaign, renewalOf } from "./leading.ts";
 import { empty, markOf } from "./logs.ts";
 import { exchange, requestOf } from "./messages.ts";
 import { Violation } from "./search.ts";
+import { mayStandIn, standIn } from "./stand-in.ts";
 
 /** Restarts all nodes, and demands that the group settles. `checked` has the states that need no second check. */
 export function checkProgress(g: Group, checked: Set<string>): void {
@@ -23,7 +25,7 @@ export function checkProgress(g: Group, checked: Set<string>): void {
     if (failure) throw new Violation(`${failure}${when}`);
     g.state.set(state);
   };
-  if (scene.progress && !run.mayWait) {
+  if (scene.progress && !run.mayWait && !isHalfDestroyed(g)) {
     demand(undefined, "");
     if (canSpareOne(g)) for (const node of nodes) demand(node, ` without ${node.name}`);
   }
@@ -32,7 +34,7 @@ export function checkProgress(g: Group, checked: Set<string>): void {
 
 /** Whether the group has all its votes, and has begun or needs no roll call. */
 function canSpareOne({ run, scene, founders, acknowledged }: Group): boolean {
-  if (run.isMending || run.changes || run.adoptions || run.recoveries) return false;
+  if (run.isMending || run.changes || run.adoptions || run.recoveries || run.destroys) return false;
   if (scene.voters < 3 || scene.witness || scene.commitQuorum) return false;
   return acknowledged !== empty || founders.every(({ isOpen, isPromised }) => isOpen && !isPromised);
 }
@@ -48,6 +50,8 @@ function settle(g: Group, down: Node | undefined): string | undefined {
     }
   };
   for (const node of [...up, ...up, ...up]) {
+    if (mayStandIn(g, node)) standIn(g, node);
+    if (isAbandoned(g, node)) g.dropCharter(node);
     const role = nextRound(g, node);
     if (role !== undefined) begin(g, node, role);
     for (let round = 0; round < 3 && node.role >= Role.calling; round++) talk(node);

@@ -23,6 +23,8 @@ export interface Scene {
   readonly changes: number;
   readonly adoptions: number;
   readonly recoveries: number;
+  /** So many of the first nodes may each destroy the group once, and open it again. */
+  readonly destroys: number;
   /** How many nodes may be in the rounds of a founding at the same time. */
   readonly rounds: number;
   /** Also demands that the group settles from each state. */
@@ -66,6 +68,7 @@ export const usualScene: Scene = {
   changes: 0,
   adoptions: 0,
   recoveries: 0,
+  destroys: 0,
   rounds: 2,
   progress: false,
   wayOut: false,
@@ -95,4 +98,14 @@ export type Planted =
   | "a new mark keeps the promise"
   | "an empty folder keeps the mark"
   | "a copy keeps its mark"
-  | "an emptied folder does not need all founders";
+  | "an emptied folder does not need all founders"
+  | "a destroyed history is taken again"
+  | "a destroyed history is never taken again"
+  | "a destroyed charter is promised again"
+  | "a destroyed learner is filled again"
+  | "any later configuration ends a destroy"
+  | "destroy forgets a promised charter"
+  | "a copy stands in among three"
+  | "a copy stands in without the peers"
+  | "two copies stand in"
+  | "a copy never campaigns";

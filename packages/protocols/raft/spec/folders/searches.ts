@@ -1,4 +1,5 @@
 import { groupModel } from "./group-model.ts";
+import { HeirModel, type HeirPlanted, type HeirScene, usualHeirScene } from "./heir-model.ts";
 import { RecordModel, type RecordPlanted, type RecordScene, usualRecordScene } from "./record-model.ts";
 import { type Planted, type Scene, usualScene } from "./scene.ts";
 import type { Model } from "./search.ts";
@@ -18,6 +19,10 @@ function record(name: string, scene: Partial<RecordScene>): Search {
   return { name, isPlanted: false, model: () => new RecordModel({ ...usualRecordScene, ...scene }) };
 }
 
+function heirs(name: string, scene: Partial<HeirScene>): Search {
+  return { name, isPlanted: false, model: () => new HeirModel({ ...usualHeirScene, ...scene }) };
+}
+
 const progress = true;
 const restores = true;
 const paxos = true;
@@ -27,6 +32,11 @@ const running = { start: "running" } as const;
 const adopted = { ...running, adoptions: 1, terms: 1, rounds: 1 };
 const recovered = { ...running, voters: 1, recoveries: 1, faults: 1, rounds: 1 };
 const growing = { voters: 1, changes: 1 };
+const destroyed = { ...running, destroys: 3, terms: 1, rounds: 1 };
+const destroyedOnce = { ...destroyed, destroys: 1, changes: 2 };
+const pair = { ...running, nodes: 2, voters: 2, faults: 1, restores, writes: 1, rounds: 0 };
+const changingPair = { ...pair, nodes: 3, changes: 1, writes: 0 };
+const removedPeer = { voters: 1, changes: 3, faults: 2, hasRemovedPeer: true };
 const addedAgain = { start: "added again", nodes: 4, voters: 4, terms: 1, progress } as const;
 
 const holding: readonly Search[] = [
@@ -82,6 +92,19 @@ const holding: readonly Search[] = [
   group("adoption, a pair", { nodes: 2, voters: 2, adoptions: 1, terms: 1, faults: 3, restores, progress }),
   group("recovery", { ...running, recoveries: 1, faults: 1, restores, terms: 1, progress }),
   group("recovery with new voters", recovered),
+  group("destroyed on all hosts", { ...destroyed, progress }),
+  group("destroyed, a delayed message", { ...destroyed, nodes: 2, voters: 2, delays: 1 }),
+  group("destroyed, a learner", { ...destroyed, voters: 2, progress }),
+  group("destroyed, and added again", { ...destroyedOnce, progress }),
+  group("a pair, one copy", { ...pair, progress }),
+  group("a pair, one copy, Paxos", { ...pair, paxos, progress }),
+  group("a pair, two faults", { ...pair, faults: 2 }),
+  group("a pair, a change", changingPair),
+  group("a pair, that had three voters", { ...changingPair, voters: 3, terms: 1 }),
+  heirs("heirs, all machines are replaced", { isOrderly: true, faults: 6 }),
+  heirs("heirs, the members change", { isOrderly: true, voters: 2, changes: 2 }),
+  heirs("heirs, a removed peer", removedPeer),
+  heirs("heirs, a removed peer and two founders", { ...removedPeer, voters: 2 }),
   record("records", {}),
   record("records, after an upgrade", { upgraded: true }),
   record("records, one of three hosts votes", { voters: 1 }),
@@ -112,6 +135,16 @@ const plantedScenes: Record<Planted, Partial<Scene>> = {
   "an adoption skips no terms": { ...adopted, terms: 2, faults: 1, restores, witness },
   "any folder campaigns after a recovery": recovered,
   "a renewal leaves any folder listed": recovered,
+  "a destroyed history is taken again": destroyed,
+  "a destroyed history is never taken again": { ...destroyedOnce, progress },
+  "a destroyed charter is promised again": { ...destroyed, progress },
+  "a destroyed learner is filled again": { ...destroyed, voters: 2 },
+  "any later configuration ends a destroy": destroyedOnce,
+  "destroy forgets a promised charter": destroyed,
+  "a copy stands in among three": { ...running, faults: 1, restores },
+  "a copy stands in without the peers": changingPair,
+  "two copies stand in": { ...pair, faults: 2 },
+  "a copy never campaigns": { ...pair, progress },
 };
 
 const plantedRecordScenes: Record<RecordPlanted, Partial<RecordScene>> = {
@@ -123,7 +156,21 @@ const plantedRecordScenes: Record<RecordPlanted, Partial<RecordScene>> = {
   "the name is stored after the first entry": { voters: 1 },
 };
 
+const plantedHeirScenes: Record<HeirPlanted, Partial<HeirScene>> = {
+  "a new folder inherits nothing": { isOrderly: true },
+  "an heir passes nothing on": { isOrderly: true, faults: 5 },
+  "a record excludes no names from a skip": removedPeer,
+  "only a member is held up by its inheritance": { isOrderly: true, voters: 2, changes: 2 },
+  "every removed peer is skipped": removedPeer,
+  "a second folder takes over what a host has heard": removedPeer,
+  "any host's record lets a founder skip": removedPeer,
+  "one answer tells all about a peer": removedPeer,
+};
+
 const planted = [
+  ...Object.entries(plantedHeirScenes).map(([name, scene]) =>
+    heirs(name, { ...scene, planted: [name as HeirPlanted] }),
+  ),
   ...Object.entries(plantedScenes).map(([name, scene]) =>
     group(name, { ...scene, planted: [name as Planted] }),
   ),
