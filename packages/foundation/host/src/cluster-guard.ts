@@ -4,6 +4,7 @@ import type { Encounter, Greeting } from "@coterie/transport";
 import {
   type ClusterIdentity,
   founderIds,
+  goesOn,
   includesMajority,
   isCopyOf,
   isGuestOf,
@@ -49,7 +50,7 @@ interface Met {
   readonly epoch: number;
   readonly start: string | undefined;
   /** Undefined for a peer without a host. */
-  readonly lineage: Pick<ClusterIdentity, "mark" | "copied"> | undefined;
+  readonly lineage: Pick<ClusterIdentity, "mark" | "copied" | "goesOn"> | undefined;
   readonly isUndecided: boolean;
 }
 
@@ -125,7 +126,8 @@ export class ClusterGuard implements Greeting {
     const own = this.#identity;
     if (said === undefined || isSameCluster(own, said.lineage) || isGuestOf(said.lineage, own))
       this.#remember(peer, said);
-    if (said?.lineage.copied && isSameCluster(own, said.lineage)) this.#separateIfAllCopied();
+    if (said?.lineage.copied && isSameCluster(own, said.lineage) && !(goesOn(own) && goesOn(said.lineage)))
+      this.#separateIfAllCopied();
     this.#parts.met();
     this.#settle();
     return undefined;
@@ -161,6 +163,7 @@ export class ClusterGuard implements Greeting {
   settle(electors: readonly NodeId[], leader?: NodeId): void {
     // A guest that follows a copy may be reading an old configuration. It gets the copy's identity once that node has decided.
     if (isUndecided(this.#identity) && leader !== undefined && this.#hostingCopies.has(leader)) return;
+    if (goesOn(this.#identity) && leader !== undefined && this.#met.get(leader)?.lineage?.goesOn) return;
     this.#electors = electors;
     // Every new node may run a group of its own, so a single elector says nothing about the cluster.
     if (electors.length < 2) return;
@@ -174,6 +177,19 @@ export class ClusterGuard implements Greeting {
       voters: [...this.#voters].sort(),
     });
     this.#settle();
+  }
+
+  /** Call this when a group goes on from this folder alone. If the folder is a copy, new nodes then take its identity. */
+  goOn(how: "recovered" | "adopted-itself"): void {
+    const identity = this.#identity;
+    // Every node may run a group of its own. That says nothing about a cluster with other voters or founders.
+    const isAlone = (identity.voters ?? founderIds(identity)).every((id) => id === this.#parts.id);
+    if (identity.copied && (how === "recovered" || isAlone)) this.#learn({ ...identity, goesOn: true });
+  }
+
+  /** Whether the peer has connected without a greeting. It then has only a transport, and no groups. */
+  lacksHost(peer: NodeId): boolean {
+    return this.#met.has(peer) && this.#met.get(peer)!.lineage === undefined;
   }
 
   /** Fixes the identity of a cluster that this node begins alone. Returns false if it has other founders, or an obstacle. */
@@ -279,7 +295,8 @@ export class ClusterGuard implements Greeting {
     this.#identity = identity;
     this.#parts.learned(identity);
     // Peers with a link get no further greeting.
-    const stateOf = (one: ClusterIdentity): string => [one.settled, one.copied, isUndecided(one)].join();
+    const stateOf = (one: ClusterIdentity): string =>
+      [one.settled, one.copied, goesOn(one), isUndecided(one)].join();
     if (stateOf(identity) !== stateOf(before)) this.contact([...this.#met.keys()]);
   }
 
@@ -289,7 +306,11 @@ export class ClusterGuard implements Greeting {
     this.#met.set(peer, {
       epoch: said?.epoch ?? 0,
       start: said?.start,
-      lineage: said && { mark: said.lineage.mark, copied: said.lineage.copied },
+      lineage: said && {
+        mark: said.lineage.mark,
+        copied: said.lineage.copied,
+        goesOn: goesOn(said.lineage) || undefined,
+      },
       isUndecided: said !== undefined && isUndecided(said.lineage),
     });
   }

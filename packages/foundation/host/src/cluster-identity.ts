@@ -22,6 +22,11 @@ export interface ClusterIdentity {
    * founders are those of the original cluster, with each mark replaced by its hash, so that all copies agree.
    */
   readonly copied: boolean;
+  /**
+   * Set on a copy on which a group has adopted itself or was recovered, and on the new nodes that have joined such a copy. They are
+   * one cluster. But they stay copies, so that the original's clients are still admitted.
+   */
+  readonly goesOn?: true | undefined;
   /** How often the cluster was recovered from one survivor. Used only to explain a refusal. */
   readonly recoveries?: number;
   /** Set from an adoption until the folder has decided something with others. It is not sent to peers. */
@@ -57,7 +62,7 @@ export function newIdentity(id: NodeId, random: string): ClusterIdentity {
 }
 
 /** The identity of a copy of the folder. */
-export function identityOfCopy({ isAdopting: _, ...identity }: ClusterIdentity): ClusterIdentity {
+export function identityOfCopy({ isAdopting: _, goesOn: __, ...identity }: ClusterIdentity): ClusterIdentity {
   return { ...identity, founders: hashed(identity.founders), copied: true };
 }
 
@@ -72,7 +77,15 @@ export function identityOfAdoption(
   const { founders } = identity;
   const undecided = isUndecided(identity) || undefined;
   const branch = limited(hashed([...founders, ...hashed(founders)], newName));
-  return { ...identity, founders: branch, settled: !undecided, undecided, copied: false, isAdopting: true };
+  return {
+    ...identity,
+    founders: branch,
+    settled: !undecided,
+    undecided,
+    copied: false,
+    goesOn: undefined,
+    isAdopting: true,
+  };
 }
 
 /** The identity after an adoption that repeats an unfinished one. Other folders may have missed the first. */
@@ -128,8 +141,7 @@ export function meet(own: ClusterIdentity, theirs: ClusterIdentity, admitted: bo
   if (isCopyOf(theirs, own)) return theirs.copied ? same(own) : other(separateCopy);
   if (isCopyOf(own, theirs)) {
     if (!own.copied) return other(separateCopy);
-    const { founders, settled, undecided } = theirs;
-    return admitted ? same({ ...own, founders, settled, undecided, copied: false }) : { same: "unknown" };
+    return admitted ? same(enteredInto(own, theirs)) : { same: "unknown" };
   }
   if (isAdoptionOf(own, theirs) || isAdoptionOf(theirs, own))
     return other(
@@ -138,13 +150,26 @@ export function meet(own: ClusterIdentity, theirs: ClusterIdentity, admitted: bo
   if (own.settled && theirs.settled) return other("both have decided things on their own");
   if (areNamesakes(own, theirs) || areNamesakes(theirs, own))
     return other("they have nodes of the same names");
+  if (isGuestOf(own, theirs) && goesOn(theirs) && theirs.settled) return same(enteredInto(own, theirs));
   if (isGuestOf(own, theirs) || isGuestOf(theirs, own)) return same(own);
   // A node that joins a recovered cluster explains refusals in the same way.
   const recoveries = theirs.settled && theirs.recoveries && { recoveries: theirs.recoveries };
   return same({ ...joined(own, theirs), ...recoveries });
 }
 
-/** A new folder and a copy talk without learning from each other, because both may yet return to the original cluster. */
+/** Whether the node is a copy that new nodes join. */
+export function goesOn(identity: ClusterIdentity): boolean {
+  return identity.copied && identity.goesOn === true;
+}
+
+function enteredInto(own: ClusterIdentity, theirs: ClusterIdentity): ClusterIdentity {
+  const { founders, settled, undecided } = theirs;
+  const copied = goesOn(theirs);
+  const { goesOn: _, ...rest } = own;
+  return { ...rest, founders, settled, undecided, copied, ...(copied && { goesOn: true }) };
+}
+
+/** Until a copy goes on, it and a new folder learn nothing from each other, because both may yet return to the original cluster. */
 export function isGuestOf(guest: ClusterIdentity, copy: ClusterIdentity): boolean {
   return copy.copied && !guest.copied && isUndecided(guest);
 }

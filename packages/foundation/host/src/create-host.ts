@@ -356,7 +356,7 @@ class RealHost implements Host, Closable {
     this.#announcements = this.#transport.open("host/lineage", jsonCodec<string>());
     this.#announcements.receive((peer, said) => guard.onAnnouncement(peer, said));
     this.#register = new HostRegister(this, {
-      peers: () => [...this.#peers],
+      peers: () => [...this.#peers].filter((peer) => !guard.lacksHost(peer)),
       openJournal: openCompactingJournal,
       roomOf: diskRoomOf,
     });
@@ -408,6 +408,10 @@ class RealHost implements Host, Closable {
 
   settle(electors: readonly NodeId[], leader?: NodeId): void {
     this.#guard.settle(electors, leader);
+  }
+
+  goOnAlone(how: "recovered" | "adopted-itself"): void {
+    this.#guard.goOn(how);
   }
 
   async beginCluster(): Promise<boolean> {

@@ -385,3 +385,61 @@ test("new nodes that have met a copy decide on their own, unless the copy leads 
     t.is(a.lineage.settled, leader === "a");
   }
 });
+
+/** The only voter of a cluster, with a client that it has admitted. */
+function soleVoter(): [voter: Node, client: Node] {
+  const [a, client] = [fresh("a"), fresh("client")];
+  a.guard.begin();
+  link(client, a);
+  return [a, client];
+}
+
+function moved(node: Node): Node {
+  const [copy] = copied([node]) as [Node];
+  copy.guard.goOn("adopted-itself");
+  return copy;
+}
+
+/** A copy refuses a node of its original cluster, and dials back. */
+const linkEitherWay = (one: Node, other: Node): string | undefined => link(one, other) && link(other, one);
+
+test("the new nodes of a moved sole voter refuse other clusters, and its earlier clients are still admitted", (t) => {
+  const [original, client] = soleVoter();
+  const [other] = cluster("a", "b", "c");
+  const once = moved(original);
+  const learner = fresh("learner");
+  t.is(link(learner, once) ?? link(learner.restart(), once), undefined);
+  learner.guard.settle(["a"], "a");
+  t.regex(link(learner, other!) ?? "", /both have decided/);
+  const twice = moved(once);
+  for (const node of [learner.restart(), client, learner.restart().restart()])
+    t.is(linkEitherWay(node, twice), undefined, node.id);
+});
+
+test("new nodes with the old ids stay with a recovered copy, also if they first elect a leader of their own", (t) => {
+  const [a] = copied(cluster("a", "b", "c")) as [Node];
+  const added = ["b", "c"].map(fresh);
+  linkAll([a, ...added]);
+  a.guard.goOn("recovered");
+  spread([a, ...added]);
+  for (const node of added) node.guard.settle(["b", "c"], "b");
+  spread([a, ...added]);
+  t.deepEqual(linkAll([a.restart(), ...added]), []);
+});
+
+test("a group of its own does not let one copy of several voters go on", (t) => {
+  const a = moved(cluster("a", "b", "c")[0]!);
+  const guest = fresh("d");
+  link(guest, a);
+  t.false(guest.lineage.settled);
+});
+
+test("only a peer that has connected without a greeting lacks a host", (t) => {
+  const [a, b] = [fresh("a"), fresh("b")];
+  link(b, a);
+  a.guard.judge("feed", undefined, "admits");
+  t.deepEqual(
+    ["feed", "b", "silent"].map((peer) => a.guard.lacksHost(peer)),
+    [true, false, false],
+  );
+});

@@ -46,6 +46,12 @@ export interface Host extends AsyncDisposable {
    */
   settle?(electors: readonly NodeId[], leader?: NodeId): void;
   /**
+   * Consensus protocols call this when a group goes on from this folder alone. On a copied folder, new nodes then join this node's
+   * cluster, and refuse others. Repeated calls are harmless.
+   * @internal
+   */
+  goOnAlone?(how: "recovered" | "adopted-itself"): void;
+  /**
    * Call this on a node that bootstraps a cluster. It fixes the cluster's identity at once, so that the node still admits new
    * nodes but refuses every other cluster. Resolves with true once the identity is on disk, and with false if the node has
    * already become part of a cluster with other founders, or has a `foundingObstacle`. Throws the disk's errors. Simulated hosts
