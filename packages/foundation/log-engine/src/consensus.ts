@@ -66,6 +66,12 @@ export interface LeaderInspection {
   readonly isPoorLeader?: ((voter: NodeId) => boolean) | undefined;
 }
 
+/** Options for deleting a member's data. */
+export interface DestroyOptions {
+  /** The group goes on, and its leader fills this member again when it is opened, as after the loss of its disk. Default: false. */
+  readonly rejoins?: boolean | undefined;
+}
+
 /** Options for a membership change. */
 export interface ChangeOptions extends Wait {
   /**
@@ -242,10 +248,10 @@ export interface Consensus<Command, Result, Query, Answer>
   ): () => void;
   /**
    * Closes this member and deletes the log's data on its host. Resolves once the deletion is durable. An interrupted deletion
-   * continues when the log is opened again. A member that is opened again counts as a new folder. The files of a state machine
-   * on disk are not deleted. If the group was opened again since, it only warns.
+   * continues when the log is opened again. A member that is opened again stays empty, until the group has been destroyed on all
+   * hosts or has added it again. The files of a state machine on disk are not deleted. If the group was opened again since, it rejects.
    */
-  destroy(): Promise<void>;
+  destroy(options?: DestroyOptions): Promise<void>;
   /** The internal state, for invariant checks. */
   inspect(): LeaderInspection;
 }

@@ -4,6 +4,7 @@ export type {
   ChangeOptions,
   ChangesOptions,
   ConnectedGroup,
+  DestroyOptions,
   Entry,
   FollowerSummary,
   GroupCallOptions,

@@ -1,5 +1,6 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./synod/agreement.simulation.cases.ts";
+import "./log/closed-groups.simulation.cases.ts";
 import "./log/crash-points.simulation.cases.ts";
 import "./slow-links.simulation.cases.ts";
 import "./log/overload.simulation.cases.ts";

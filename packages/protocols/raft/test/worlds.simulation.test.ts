@@ -1,5 +1,6 @@
 // Runs these tests in one process, because starting a process and compiling its hot code take longer than most of them.
 import "./node/service.simulation.cases.ts";
+import "./groups/closed-groups.simulation.cases.ts";
 import "./state-machines/digests.simulation.cases.ts";
 import "./state-machines/agreement.simulation.cases.ts";
 import "./node/arguments.simulation.cases.ts";

@@ -8,6 +8,7 @@ import { operated } from "../simulation/zab-histories.suite.ts";
 import { suite as order } from "../simulation/zab-order.suite.ts";
 // In the same process, because the start of a process takes longer than these tests.
 import "./interrupted.simulation.cases.ts";
+import "./closed-groups.simulation.cases.ts";
 import "./large-commands.simulation.cases.ts";
 import "./recovery.simulation.cases.ts";
 

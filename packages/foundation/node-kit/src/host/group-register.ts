@@ -19,9 +19,29 @@ export interface GroupRegister {
   offer(name: string, voters: readonly NodeId[]): Promise<Pick<Registration, "mark" | "recorded">>;
   /** Names all groups that the shared journal in this folder has, because some may be older than the register. */
   list(folder: string, groups: readonly string[]): Promise<void>;
-  /** Called once a group's data is destroyed. The host no longer objects to that group, but keeps its name. */
+  /** Called once a group's data is destroyed. The host no longer objects to that group, but keeps its name and the id of its history. */
   release(name: string): Promise<void>;
+  /** Call this before deleting the data of a closed group whose leader may fill it again. Throws the disk's errors. */
+  forgetHistory?(name: string): Promise<void>;
+  /** The groups in this folder of the disk of which this host is a member, and with which it has yet to catch up. */
+  missing?(folder: string): readonly string[];
 }
+
+/** What a host remembers about a group while that is closed, and after it was destroyed. */
+export interface GroupHistory {
+  /** Undefined if it is not known. */
+  readonly id?: number | undefined;
+  readonly members: readonly NodeId[];
+  /** The index of the last change of members. */
+  readonly membersIndex: number;
+  /** The term of the last recovery, or 0. */
+  readonly recoveredIn: number;
+  /** Whether an entry is known to be committed. A founding that has failed leaves nothing to inherit. */
+  readonly hasBegun: boolean;
+}
+
+/** How far a folder has got in a history: it has promised to begin it, has entries, or has caught up and has its vote. */
+export type HistoryStage = "promised" | "entered" | "current";
 
 export interface EnteringGroup {
   /** The founders and members, as far as the group knows them. */
@@ -42,6 +62,12 @@ export interface Registration extends Disposable {
   readonly isReplaced?: (mark: number) => boolean;
   /** The hosts that `askPeers` waits for: those that have not answered, and those that have this group. */
   readonly awaited: { readonly silent: readonly NodeId[]; readonly objecting: readonly NodeId[] };
+  /** The history of this name that the folder has destroyed, unless it has had entries since. */
+  readonly destroyed?: GroupHistory | undefined;
+  /** The history of this name that other folders have listed this host in, until this folder has caught up. */
+  readonly inherited?: GroupHistory | undefined;
+  /** Call this whenever either has changed. In the stage `current`, the members must be committed. */
+  noteHistory?(history: GroupHistory, stage: HistoryStage): void;
   /** Adds to the group's `ids`. */
   noteMembers(ids: readonly NodeId[]): void;
   /**

@@ -1,7 +1,8 @@
 import type { NodeId } from "@coterie/ports";
 import type { Effect } from "../core.ts";
-import type { EnteringGroup, Registration } from "../host/group-register.ts";
+import type { EnteringGroup, GroupHistory, HistoryStage, Registration } from "../host/group-register.ts";
 import type { Random } from "../random.ts";
+import { Inheritance } from "./inheritance.ts";
 import type { Answer, Question, RegisterMessage } from "./messages.ts";
 import { type Inquiry, Objections } from "./objections.ts";
 import { Questions } from "./questions.ts";
@@ -11,6 +12,10 @@ import { type Change, folderOf, hashOf, type Stored } from "./stored.ts";
 const namesPerPage = 4_096;
 /** A group that has had more members than this counts as one with unknown members. */
 const idsMax = 1_024;
+/** A removed host may still run, so it gets this long to answer. */
+const removedPeerMs = 3_000;
+/** A program gets this long to open the groups that its folder has inherited, before its operator is warned. */
+const openingMs = 10_000;
 
 export interface RegisterCoreParts {
   readonly id: NodeId;
@@ -20,6 +25,8 @@ export interface RegisterCoreParts {
   readonly peers: () => readonly NodeId[];
   /** With more destroyed names, the register forgets them and draws a new mark. */
   readonly destroyedMax: number;
+  /** Called with the closed groups that this folder has yet to catch up with. */
+  readonly onMissing: (names: readonly string[]) => void;
 }
 
 export interface Call {
@@ -44,6 +51,14 @@ export class RegisterCore {
   readonly #questions: Questions;
   readonly #objections: Objections;
   readonly #recorder: Recorder;
+  readonly #inheritance: Inheritance;
+  /** The hosts from which this folder inherits, apart from the peers. Undefined until the host has a log. */
+  #members: Set<NodeId> | undefined;
+  /** The removed peers that do not answer, and whose groups this folder knows. */
+  readonly #gone: Set<NodeId> = new Set();
+  #hasSharedJournal = false;
+  #mayMissGroups = true;
+  #warnAt = Number.POSITIVE_INFINITY;
   readonly #entries: Map<string, Entry> = new Map();
   /** The number of groups that wait in `askPeers`. */
   #asking = 0;
@@ -58,12 +73,17 @@ export class RegisterCore {
     const questions = new Questions(drawMark(random));
     this.#questions = questions;
     this.#objections = new Objections(questions);
-    this.#recorder = new Recorder({ id, stored, peers, questions, change: (one) => this.#change(one) });
+    const change = (one: Change): void => this.#change(one);
+    const present = (): NodeId[] => peers().filter((peer) => !this.#gone.has(peer));
+    this.#recorder = new Recorder({ id, stored, peers: present, questions, change });
+    this.#inheritance = new Inheritance({ id, stored, questions, change });
   }
 
   /** Call this on an empty or copied folder, with the groups on its disk. The mark comes last, so a crash repeats the search. */
-  begin(found: readonly Change[], restoredAt: number): void {
+  begin(found: readonly Change[], restoredAt: number, isAdopted = false): void {
     for (const change of found) this.#change(change);
+    if (isAdopted) this.#inheritance.renounce();
+    else if (restoredAt !== this.#stored.restoredAt) this.#inheritance.inheritFromOriginal();
     this.#change({ type: "mark", mark: drawMark(this.#parts.random), restoredAt });
   }
 
@@ -72,7 +92,8 @@ export class RegisterCore {
     const isNew = !stored.knows(hashOf(name)) && !stored.unlisted.has(folderOf(name));
     const marks = isNew && voters.length > 0 ? stored.marksOf(voters, name) : undefined;
     const recorded = marks && new Map(voters.map((id) => [id, marks.get(id)!]));
-    return { mark: isNew ? stored.mark : undefined, recorded };
+    const isInherited = stored.histories.inherited.has(name);
+    return { mark: isNew ? stored.mark : undefined, recorded: isInherited ? undefined : recorded };
   }
 
   enter(name: string, { ids, voters, hasHistory }: EnteringGroup): Entry {
@@ -80,7 +101,52 @@ export class RegisterCore {
     this.#entries.set(name, entry);
     if (this.#stored.groups.get(name) === undefined) this.#setIds(name, new Set(ids));
     else this.noteMembers(entry, ids);
+    if (folderOf(name) !== "synod") this.#inheritFrom(voters);
     return entry;
+  }
+
+  #inheritFrom(members: readonly NodeId[]): void {
+    this.#members ??= new Set();
+    for (const id of members) if (this.#members.size < idsMax) this.#members.add(id);
+  }
+
+  noteHistory({ name }: Entry, history: GroupHistory, stage: HistoryStage): void {
+    const { histories, groups } = this.#stored;
+    const before = histories.own.get(name);
+    if (stage !== "promised" && histories.ended.has(name)) this.#change({ type: "ended", name });
+    const noted = stage === "current" || before?.id !== history.id ? history : merged(before, history);
+    if (JSON.stringify(before) !== JSON.stringify(noted))
+      this.#change({ type: "history", name, history: noted });
+    if (stage !== "current") return;
+    if (histories.inherited.has(name)) this.#change({ type: "inherited", name });
+    this.#inheritFrom(history.members);
+    for (const host of groups.get(name) ?? []) {
+      if (history.members.includes(host)) continue;
+      this.#inheritance.note({ type: "removed", host });
+      this.#members!.delete(host);
+    }
+  }
+
+  forgetHistory(name: string): void {
+    const { own, ended, inherited } = this.#stored.histories;
+    if (own.has(name)) this.#change({ type: "history", name });
+    if (ended.has(name)) this.#change({ type: "ended", name });
+    if (inherited.has(name)) this.#change({ type: "inherited", name });
+  }
+
+  destroyed(name: string): GroupHistory | undefined {
+    return this.#stored.histories.ended.get(name);
+  }
+
+  inherited(name: string): GroupHistory | undefined {
+    return this.#stored.histories.inherited.get(name)?.history;
+  }
+
+  missing(): string[] {
+    const bequests = this.#stored.histories.inherited.values();
+    return [...bequests].flatMap(({ name, history }) =>
+      history.members.includes(this.#parts.id) ? name : [],
+    );
   }
 
   noteMembers({ name }: Entry, ids: readonly NodeId[]): void {
@@ -100,6 +166,8 @@ export class RegisterCore {
   }
 
   list(folder: string, groups: readonly string[]): void {
+    this.#inheritFrom([]);
+    this.#hasSharedJournal = true;
     for (const group of groups) {
       const name = `${folder}/${group}`;
       if (!this.#stored.knows(hashOf(name))) this.#change({ type: "group", name });
@@ -110,7 +178,10 @@ export class RegisterCore {
   }
 
   release(name: string): void {
-    if (this.#stored.groups.has(name) || !this.#stored.knows(hashOf(name)))
+    const { own, inherited } = this.#stored.histories;
+    const history = own.get(name) ?? inherited.get(name)?.history;
+    if (history) this.#change({ type: "ended", name, history });
+    if (history || this.#stored.groups.has(name) || !this.#stored.knows(hashOf(name)))
       this.#change({ type: "released", name });
     if (this.#stored.destroyedCount <= this.#parts.destroyedMax) return;
     this.#renewMark({ type: "forget" });
@@ -181,8 +252,11 @@ export class RegisterCore {
 
   receive(from: NodeId, message: RegisterMessage): void {
     if (message.replaced === this.#stored.mark) this.#renewMark();
+    if (this.#gone.delete(from)) this.#recorder.replan();
     this.#recorder.hear(from, message.mark);
     if (message.type === "answer") {
+      // A late answer may name a group that has been destroyed since.
+      if (this.#questions.awaits(from, message.id)) this.#inheritance.take(message);
       this.#questions.receive(from, message);
       return;
     }
@@ -190,11 +264,20 @@ export class RegisterCore {
     for (const change of this.#stored.changesFor(others ? [...others, [from, message.mark]] : []))
       this.#change(change);
     this.#questions.hurry(from);
-    this.#send(from, message.id, { type: "answer", ...this.#answer(from, message) });
+    this.#send(from, message.id, { type: "answer", ...this.#answer(from, message.mark, message) });
   }
 
-  #answer(asker: NodeId, { groups, namesFrom }: Question): Answer {
-    if (groups) return { objects: [...groups.keys()].filter((i) => this.#objectsTo(asker, groups[i]!)) };
+  #answer(asker: NodeId, mark: number, { groups, namesFrom, bequestsFrom }: Question): Answer {
+    if (groups) {
+      const objects = [...groups.keys()].filter((i) => this.#objectsTo(asker, groups[i]!));
+      // An heir does not object, because the asker may have destroyed the group. The asker inherits the name instead.
+      const inherited = groups.filter((name) => this.#stored.histories.inherited.has(name));
+      return {
+        objects,
+        bequests: inherited.flatMap((name) => this.#inheritance.bequestOf(name, asker) ?? []),
+      };
+    }
+    if (bequestsFrom !== undefined) return this.#inheritance.page(asker, mark, bequestsFrom);
     if (namesFrom === undefined) return {};
     const { names, unlisted } = this.#stored;
     const end = namesFrom + namesPerPage;
@@ -209,19 +292,48 @@ export class RegisterCore {
   }
 
   get deadline(): number {
-    return Math.min(this.#questions.deadline, this.#objections.deadline);
+    return Math.min(this.#questions.deadline, this.#objections.deadline, this.#warnAt);
   }
 
-  advance(): void {
+  advance(now: number): void {
     // Only a question that is repeated can be waiting for a host that is no longer a peer.
     const peers = this.#parts.peers();
     this.#objections.keepOnly(peers);
-    if (peers.join() !== this.#peers) this.#recorder.replan();
+    const { removed, surveyed } = this.#stored.hosts;
+    const goneBefore = [...this.#gone].join();
+    for (const peer of this.#gone) if (!removed.has(peer) || !surveyed.has(peer)) this.#gone.delete(peer);
+    for (const peer of peers) {
+      if (!removed.has(peer) || !surveyed.has(peer) || this.#gone.has(peer)) continue;
+      if (!this.#questions.isUnansweredSince(peer, now - removedPeerMs)) continue;
+      this.#gone.add(peer);
+      // An open question shows when the peer returns.
+      this.#inheritance.repeat(peer);
+    }
+    if (peers.join() !== this.#peers || [...this.#gone].join() !== goneBefore) this.#recorder.replan();
     this.#peers = peers.join();
+    if (now < this.#warnAt) return;
+    this.#warnAt = Number.POSITIVE_INFINITY;
+    const closed = this.missing().filter((name) => !this.#entries.has(name));
+    if (closed.length > 0) this.#parts.onMissing(closed);
+  }
+
+  /** Whether this folder has any sign that a peer that is gone may have the group. */
+  #mayHave(peer: NodeId, name: string): boolean {
+    const stored = this.#stored;
+    if (stored.histories.inherited.has(name) || this.#entries.get(name)?.hasHistory() !== false) return true;
+    if (!stored.hasDestroyed(hashOf(name))) return stored.excluded.has(hashOf(name));
+    const members = this.destroyed(name)?.members;
+    return members === undefined || members.includes(peer) || !members.includes(this.#parts.id);
   }
 
   /** All inputs since the last call share their questions, and one write. */
   drain(now: number): readonly RegisterEffect[] {
+    if (this.#members && (this.#hasSharedJournal || this.#entries.size > 0))
+      this.#inheritance.askOnly(new Set([...this.#parts.peers(), ...this.#members]));
+    else this.#inheritance.pause();
+    if (this.#mayMissGroups && this.#members && this.#stored.histories.inherited.size > 0)
+      [this.#mayMissGroups, this.#warnAt] = [false, now + openingMs];
+    for (const peer of this.#gone) this.#objections.skip(peer, ({ name }) => !this.#mayHave(peer, name));
     this.#objections.flush(now);
     for (const [to, id, question] of this.#questions.due(now))
       this.#send(to, id, { type: "question", ...question });
@@ -239,6 +351,7 @@ export class RegisterCore {
 
   #change(change: Change): void {
     this.#stored.apply(change);
+    if (change.type === "inherited" && change.bequest) this.#mayMissGroups = true;
     this.#changes.push(change);
   }
 
@@ -252,6 +365,12 @@ export class RegisterCore {
     const message = { ...body, id, mark: this.#stored.mark, epoch: this.#parts.epoch, replaced };
     this.#effects.push({ type: "send", to, message });
   }
+}
+
+/** A group that has just opened knows of no commit, and one that catches up passes through earlier members. */
+function merged(before: GroupHistory | undefined, history: GroupHistory): GroupHistory {
+  const members = [...new Set([...(before?.members ?? []), ...history.members])].slice(-idsMax);
+  return { ...history, members, hasBegun: history.hasBegun || before?.hasBegun === true };
 }
 
 /** From 1 to 2^48. */

@@ -9,7 +9,7 @@ import { jsonCodec } from "../wire/json.ts";
 import { type Call, type Entry, RegisterCore } from "./core.ts";
 import { groupsOnDisk } from "./groups-on-disk.ts";
 import { isWellFormed, type RegisterMessage } from "./messages.ts";
-import { type Change, Stored } from "./stored.ts";
+import { type Change, folderOf, Stored } from "./stored.ts";
 
 /** The messages that may wait while the register is read. Their senders repeat any further ones. */
 const earlyMax = 256;
@@ -58,6 +58,7 @@ export class HostRegister<Room = unknown> implements GroupRegister, AsyncDisposa
   /** Rejects the calls that wait for the disk. */
   readonly #rejects: Set<(error: unknown) => void> = new Set();
   #running: Promise<Running> | undefined;
+  #core: RegisterCore | undefined;
   #isClosed = false;
 
   constructor(host: Host, parts: RegisterParts<Room>) {
@@ -90,6 +91,15 @@ export class HostRegister<Room = unknown> implements GroupRegister, AsyncDisposa
 
   release(name: string): Promise<void> {
     return this.#call(({ core }) => core.release(name));
+  }
+
+  forgetHistory(name: string): Promise<void> {
+    return this.#call(({ core }) => core.forgetHistory(name));
+  }
+
+  missing(folder: string): readonly string[] {
+    const names = this.#core?.missing() ?? [];
+    return names.filter((name) => folderOf(name) === folder).map((name) => name.slice(folder.length + 1));
   }
 
   /** Resolves with the result of `act` once all changes so far are durable. */
@@ -139,11 +149,12 @@ export class HostRegister<Room = unknown> implements GroupRegister, AsyncDisposa
       stored,
       peers,
       destroyedMax,
+      onMissing: (names) => host.warn(missingWarning(id, names)),
       random: host.random.fork("register"),
     });
     try {
       if (stored.mark === 0 || stored.restoredAt !== restoredAt)
-        core.begin(await groupsOnDisk(disk, stored), restoredAt);
+        core.begin(await groupsOnDisk(disk, stored), restoredAt, host.isAdopted);
     } catch (error) {
       await close(journal);
       throw error;
@@ -159,7 +170,7 @@ export class HostRegister<Room = unknown> implements GroupRegister, AsyncDisposa
         get deadline() {
           return core.deadline;
         },
-        advance: () => core.advance(),
+        advance: (now) => core.advance(now),
         receive,
         drain: () => core.drain(clock.now()),
       },
@@ -170,6 +181,7 @@ export class HostRegister<Room = unknown> implements GroupRegister, AsyncDisposa
         this.#rejects.clear();
       },
     });
+    this.#core = core;
     return { core, driver, journal };
   }
 
@@ -196,6 +208,11 @@ function registrationOf({ core, driver }: Running, entry: Entry): Registration {
     get awaited() {
       return core.awaited(entry);
     },
+    destroyed: core.destroyed(entry.name),
+    get inherited() {
+      return core.inherited(entry.name);
+    },
+    noteHistory: (history, stage) => change(() => core.noteHistory(entry, history, stage)),
     noteMembers: (ids) => change(() => core.noteMembers(entry, ids)),
     askPeers: (voters, done) => change(() => core.askPeers(entry, voters, done)),
     stopAsking: () => change(() => core.stopAsking(entry)),
@@ -205,6 +222,11 @@ function registrationOf({ core, driver }: Running, entry: Entry): Registration {
       isOpen = false;
     },
   };
+}
+
+function missingWarning(id: NodeId, names: readonly string[]): string {
+  const shown = names.slice(0, 3).join(", ") + (names.length > 3 ? `, and ${names.length - 3} more` : "");
+  return `Node ${id} is a member of closed groups whose data or vote its folder lacks: ${shown}. Open them on all their members before you replace or move another folder, or they may be lost. Destroy those that you no longer need. groups.missing lists the groups of a shared journal.`;
 }
 
 /** A journal that has failed rejects again when it is closed. */

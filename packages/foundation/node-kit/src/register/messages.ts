@@ -1,4 +1,5 @@
 import type { NodeId } from "@coterie/ports";
+import type { Bequest } from "./stored-histories.ts";
 
 /** The folder and process that send a message. */
 export interface Sender {
@@ -15,6 +16,8 @@ export interface Question {
   readonly namesFrom?: number;
   /** With the first page: the marks that the record will list. */
   readonly marks?: readonly (readonly [NodeId, number])[] | undefined;
+  /** Asks for a page of the groups that list the asker, from this position. */
+  readonly bequestsFrom?: number;
 }
 
 export interface Answer {
@@ -25,6 +28,14 @@ export interface Answer {
   readonly hasMore?: boolean;
   /** The shared journals whose names the host does not know yet. */
   readonly unlisted?: readonly string[];
+  /** A page of the groups that list the asker, or those among `groups`. */
+  readonly bequests?: readonly Bequest[];
+  /** The position of the next page of `bequests`. */
+  readonly next?: number;
+  /** With the last page: as in `StoredHosts`. */
+  readonly removed?: readonly NodeId[];
+  readonly surveyed?: readonly NodeId[];
+  readonly folders?: readonly (readonly [NodeId, number])[];
 }
 
 /** An answer repeats the `id` of its question. */
@@ -38,13 +49,31 @@ export function isWellFormed(message: RegisterMessage): boolean {
   if (typeof message !== "object" || message === null) return false;
   if (![message.id, message.mark, message.epoch].every(isCount)) return false;
   if (message.type === "question")
-    return isList(message.groups, isText) && isCount(message.namesFrom ?? 0) && isList(message.marks, isMark);
+    return (
+      isList(message.groups, isText) &&
+      [message.namesFrom ?? 0, message.bequestsFrom ?? 0].every(isCount) &&
+      isList(message.marks, isMark)
+    );
   return (
     message.type === "answer" &&
     isList(message.objects, isCount) &&
     isList(message.names, isCount) &&
-    isList(message.unlisted, isText)
+    [message.unlisted, message.removed, message.surveyed].every((list) => isList(list, isText)) &&
+    isList(message.folders, isMark) &&
+    isList(message.bequests, isBequest) &&
+    isCount(message.next ?? 0)
   );
+}
+
+function isBequest(value: unknown): boolean {
+  const { name, ids, history } = (value ?? {}) as Partial<Bequest>;
+  if (
+    !isText(name) ||
+    !history ||
+    ![history.id ?? 0, history.membersIndex, history.recoveredIn].every(isCount)
+  )
+    return false;
+  return [ids, history.members].every((list) => list !== undefined && isList(list, isText));
 }
 
 const isCount = (value: unknown): boolean => Number.isSafeInteger(value) && (value as number) >= 0;

@@ -61,6 +61,16 @@ export class Objections {
     }
   }
 
+  /** Stops waiting for this peer in the chosen inquiries, unless it has objected. */
+  skip(peer: NodeId, isChosen: (inquiry: Inquiry) => boolean): void {
+    const line = this.#lines.get(peer);
+    for (const inquiry of line ? [...line.queued, ...(line.asked?.inquiries ?? [])] : []) {
+      if (inquiry.awaited.get(peer) !== false || !isChosen(inquiry)) continue;
+      line!.queued.delete(inquiry);
+      consent(inquiry, peer);
+    }
+  }
+
   /** Asks the questions that are due. */
   flush(now: number): void {
     const asksAgain = now >= this.#askAgainAt;

@@ -10,6 +10,7 @@ interface Open {
   readonly to: NodeId;
   readonly question: Question;
   readonly answered: (answer: Answer & Sender) => void;
+  firstSentAt?: number;
   sentAt: number;
   pauseMs: number;
 }
@@ -32,6 +33,10 @@ export class Questions {
     return () => void this.#open.delete(id);
   }
 
+  awaits(from: NodeId, id: number): boolean {
+    return this.#open.get(id)?.to === from;
+  }
+
   receive(from: NodeId, answer: Answer & Sender & { readonly id: number }): void {
     const open = this.#open.get(answer.id);
     if (open?.to !== from) return;
@@ -45,6 +50,13 @@ export class Questions {
       if (open.to === host) open.pauseMs = Math.min(open.pauseMs, firstRetryMs);
   }
 
+  /** Whether a question to this host has been open since that time. */
+  isUnansweredSince(host: NodeId, time: number): boolean {
+    return [...this.#open.values()].some(
+      ({ to, firstSentAt }) => to === host && (firstSentAt ?? Infinity) <= time,
+    );
+  }
+
   get deadline(): number {
     let deadline = Number.POSITIVE_INFINITY;
     for (const open of this.#open.values()) deadline = Math.min(deadline, this.#dueAt(open));
@@ -55,6 +67,7 @@ export class Questions {
   *due(now: number): Iterable<readonly [to: NodeId, id: number, Question]> {
     for (const [id, open] of this.#open) {
       if (this.#dueAt(open) > now) continue;
+      open.firstSentAt ??= now;
       open.sentAt = now;
       open.pauseMs = Math.min(Math.max(2 * open.pauseMs, firstRetryMs), retryMsMax);
       yield [open.to, id, open.question];

@@ -1,6 +1,8 @@
 import type { NodeId } from "@coterie/ports";
 import { hash as hash32 } from "../random.ts";
 import { deleteOldest } from "../values/oldest.ts";
+import { type HistoryChange, StoredHistories } from "./stored-histories.ts";
+import { type HostChange, StoredHosts } from "./stored-hosts.ts";
 
 /** The marks of some hosts, at a time when none of them knew a name other than the excluded ones. */
 export interface FoundersRecord {
@@ -16,6 +18,8 @@ export interface FoundersRecord {
 
 /** A record of the register's journal. A compaction repeats changes, so applying one twice must be harmless. */
 export type Change =
+  | HistoryChange
+  | HostChange
   | { readonly type: "mark"; readonly mark: number; readonly restoredAt: number }
   /** Without `ids`, the members are unknown. */
   | { readonly type: "group"; readonly name: string; readonly ids?: readonly NodeId[] | undefined }
@@ -48,8 +52,12 @@ export class Stored {
   /** The latest mark of each host in the records of any host, and the marks before those. */
   readonly recorded: Map<NodeId, number> = new Map();
   readonly replaced: Set<number> = new Set();
-  /** The hashes of all names that this folder knows. While the mark stays, the list only grows, so peers can read it in pages. */
+  readonly histories: StoredHistories = new StoredHistories();
+  readonly hosts: StoredHosts = new StoredHosts();
+  /** The hashes of all names that this folder knows or has inherited. While the mark stays, the list only grows, so peers can read it in pages. */
   names: number[] = [];
+  /** The items of `names`, each with its name while the group is here or inherited. */
+  #listed: Map<number, string | undefined> = new Map();
   #known: Set<number> = new Set();
   readonly #destroyed: Set<number> = new Set();
   /** The latest first. */
@@ -65,6 +73,19 @@ export class Stored {
 
   knows(hash: number): boolean {
     return this.#known.has(hash);
+  }
+
+  nameOf(hash: number): string | undefined {
+    return this.#listed.get(hash);
+  }
+
+  hasDestroyed(hash: number): boolean {
+    return this.#destroyed.has(hash);
+  }
+
+  /** A group that has only waited lists no ids. */
+  hasData(name: string): boolean {
+    return this.groups.has(name) && this.groups.get(name)?.length !== 0;
   }
 
   /** All marks of the latest record that lists these voters. With `name`, the record must also lack that name. */
@@ -88,22 +109,30 @@ export class Stored {
   apply(change: Change): void {
     switch (change.type) {
       case "mark":
-        if (change.mark !== this.mark) this.#records = [];
+        if (change.mark !== this.mark) {
+          this.#dropRecords();
+          this.#shortenList();
+        }
         this.mark = change.mark;
         this.restoredAt = change.restoredAt;
         return;
       case "group":
         this.groups.set(change.name, change.ids);
-        this.#know(hashOf(change.name));
+        this.#known.add(hashOf(change.name));
+        this.#list(hashOf(change.name), change.name);
         return;
       case "released":
         this.groups.delete(change.name);
+        this.histories.own.delete(change.name);
+        this.histories.inherited.delete(change.name);
+        this.#list(hashOf(change.name), undefined);
         this.apply({ type: "destroyed", hashes: [hashOf(change.name)] });
         return;
       case "destroyed":
         for (const hash of change.hashes) {
           this.#destroyed.add(hash);
-          this.#know(hash);
+          this.#known.add(hash);
+          this.#list(hash, this.nameOf(hash));
         }
         return;
       case "excluded":
@@ -119,30 +148,55 @@ export class Stored {
         this.#add(change.record);
         return;
       case "recorded":
+        this.hosts.apply({ ...change, type: "folder" });
         if (this.recorded.set(change.host, change.mark).size > marksMax) deleteOldest(this.recorded);
         return;
       case "replaced":
         if (this.replaced.add(change.mark).size > marksMax) deleteOldest(this.replaced);
         return;
       case "unrecorded":
-        this.#records = [];
+        this.#dropRecords();
         this.excluded.clear();
         return;
       case "forget":
         this.#destroyed.clear();
         this.#known = new Set([...this.groups.keys()].map(hashOf));
-        this.names = [...this.#known];
+        this.#shortenList();
+        return;
+      case "history":
+      case "ended":
+      case "inherited":
+        this.histories.apply(change);
+        if (change.type === "inherited" && change.bequest) this.#list(hashOf(change.name), change.name);
+        return;
+      case "removed":
+      case "surveyed":
+      case "folder":
+        this.hosts.apply(change);
     }
   }
 
-  #know(hash: number): void {
-    if (this.#known.has(hash)) return;
-    this.#known.add(hash);
-    this.names.push(hash);
+  #list(hash: number, name: string | undefined): void {
+    if (!this.#listed.has(hash)) this.names.push(hash);
+    this.#listed.set(hash, name);
+  }
+
+  #shortenList(): void {
+    const isNeeded = (hash: number, name = ""): boolean =>
+      this.knows(hash) || this.histories.inherited.has(name);
+    this.#listed = new Map([...this.#listed].filter(([hash, name]) => isNeeded(hash, name)));
+    this.names = [...this.#listed.keys()];
+  }
+
+  #dropRecords(): void {
+    this.#records = [];
+    this.hosts.surveyed.clear();
   }
 
   #add(record: FoundersRecord): void {
     const marks = new Map(record.marks);
+    if (record.unlisted.length === 0)
+      for (const host of marks.keys()) this.hosts.apply({ type: "surveyed", host });
     const others = this.#records.filter(
       (old) => old.record.number > record.number || !old.record.marks.every(([id]) => marks.has(id)),
     );
@@ -153,7 +207,7 @@ export class Stored {
 
   /** The approximate number of changes in `parts`. */
   get size(): number {
-    const marks = this.recorded.size + this.replaced.size;
+    const marks = this.recorded.size + this.replaced.size + this.hosts.size + this.histories.size;
     return this.groups.size + this.#records.length + marks + (this.#destroyed.size + this.excluded.size) / 64;
   }
 
@@ -166,11 +220,14 @@ export class Stored {
       ...hashChanges("excluded", this.excluded),
       ...[...this.replaced].map((mark): Change => ({ type: "replaced", mark })),
       ...[...this.recorded].map(([host, mark]): Change => ({ type: "recorded", host, mark })),
+      ...this.hosts.changes(),
       ...this.records.map((record): Change => ({ type: "record", record })),
     ];
     const part: Change[] = [];
     for (const [name, ids] of this.groups)
       if (part.push({ type: "group", name, ids }) === changesPerPart) yield part.splice(0);
+    for (const change of this.histories.changes())
+      if (part.push(change) === changesPerPart) yield part.splice(0);
     if (part.length > 0) yield part;
   }
 }

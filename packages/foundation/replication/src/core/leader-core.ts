@@ -36,9 +36,10 @@ import {
 import { quietTransferAt, transferToPreferred } from "./election/preferred-leader.ts";
 import { campaignEarly, earlyCampaignAt, notePromise, onSuspected, suspect } from "./election/suspicion.ts";
 import { recoveredIn } from "./fingerprint.ts";
-import { followAdoption, isAdoptedWith } from "./folders/adoption.ts";
+import { followAdoption, goesOnAlone, isAdoptedWith } from "./folders/adoption.ts";
 import { groupIdOf, hasRivalEntries, isObstructed, learnHistory, logIdOf } from "./folders/charter.ts";
 import { isUncounted } from "./folders/counting.ts";
+import { isOfDestroyedHistory, reportHistory } from "./folders/destroyed.ts";
 import { advanceFounding, isFromReplacedFolder } from "./folders/founding.ts";
 import { obstacleOf } from "./folders/obstacle.ts";
 import { dropNamelessLog, givesWay, isUnlisted, noteListing, watchOwnVote } from "./folders/own-folder.ts";
@@ -170,6 +171,11 @@ export abstract class LeaderCore<
     return otherPrioritiesOf(this.s);
   }
 
+  /** Why this folder has its vote without the consent of another one, if it does. */
+  get goesOnAlone(): "recovered" | "adopted-itself" | undefined {
+    return goesOnAlone(this.s);
+  }
+
   get deadline(): number {
     const { s } = this;
     const own = Math.min(
@@ -213,6 +219,7 @@ export abstract class LeaderCore<
     const { s } = this;
     const { firstMembers: there } = body.value as Partial<RollCall>;
     const isLeader = isLeaders(body);
+    if (isOfDestroyedHistory(s, from, message, isLeader)) return false;
     if (!isLeader && message.groupId === undefined && isObstructed(s)) return false;
     if (body.$case !== "rollCall" && isFromReplacedFolder(s, message)) return false;
     joinIfMember(s, from, message, there);
@@ -558,6 +565,7 @@ export abstract class LeaderCore<
     const persist = s.persistence.take(s.log, s.hardState);
     if (persist) s.outbox.push(persist);
     applyCommitted(s);
+    reportHistory(s);
     s.log.evict(s.persistence.stable, s.options.logCacheBytes, s.lastApplied.index);
     s.announce();
     return s.outbox.splice(0);

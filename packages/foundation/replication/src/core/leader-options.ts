@@ -86,6 +86,8 @@ export interface FoundingOptions {
   readonly recorded?: ReadonlyMap<NodeId, number> | undefined;
   readonly isReplaced?: Registration["isReplaced"] | undefined;
   readonly awaitedPeers?: (() => Registration["awaited"] | undefined) | undefined;
+  readonly destroyed?: GroupHistory | undefined;
+  readonly inherited?: (() => GroupHistory | undefined) | undefined;
   /** Whether the host forbids new groups now (`Host.foundingObstacle`). */
   readonly hasObstacle?: (() => boolean) | undefined;
 }
@@ -164,3 +166,5 @@ export function checkHeartbeats(
 
 /** The group's entry in the host's register. */
 export type Registration = Awaited<ReturnType<NonNullable<Host["register"]>["enter"]>>;
+export type GroupHistory = NonNullable<Registration["destroyed"]>;
+export type HistoryStage = Parameters<NonNullable<Registration["noteHistory"]>>[1];

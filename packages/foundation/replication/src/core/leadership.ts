@@ -6,6 +6,7 @@ import { transferToPreferred } from "./election/preferred-leader.ts";
 import { firstEntry, isObstructed } from "./folders/charter.ts";
 import { reachedByFolders } from "./folders/counting.ts";
 import { RollCalls } from "./folders/folder-state.ts";
+import { isStandIn } from "./folders/stand-in.ts";
 import { sendHeartbeats } from "./heartbeats.ts";
 import { continueLogTime, countIdleTime, logTimeAt } from "./log-time.ts";
 import { beginQuietly, noteActivity } from "./quiescence.ts";
@@ -75,7 +76,7 @@ export function mayCampaign(s: ReplicationState): boolean {
     members.markOf(s.id) !== anyFolder &&
     (members.counts(s.id, s.folder, false) || members.counts(s.id, s.folder, true));
   if (s.members.markOf(s.id) === anyFolder) return false;
-  return lists(s.members) || indexes.some((index) => lists(s.history.at(index)));
+  return lists(s.members) || isStandIn(s) || indexes.some((index) => lists(s.history.at(index)));
 }
 
 /** Called when a quorum has voted for this node: it now leads its term. */

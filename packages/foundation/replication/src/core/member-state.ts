@@ -75,6 +75,7 @@ export class MemberState<Body extends { $case: string; value: unknown }, Own> ex
       added: members.changedAt > 0 && members.all.includes(to),
       toVoter: members.isVoter(to),
       listedMark: members.markOf(to),
+      membersIndex: members.all.includes(to) ? members.changedAt : undefined,
       refusedBy: this.disagreeing.get(to)?.mark,
       charter: role === "leader" ? charter?.charter : undefined,
     };

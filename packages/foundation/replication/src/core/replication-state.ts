@@ -36,7 +36,8 @@ import {
 import { groupIdIn } from "../legacy/birth.ts";
 import { withoutRecovery } from "./fingerprint.ts";
 import { isJustRecovered, openFolder, plainFolder, RollCalls } from "./folders/folder-state.ts";
-import type { LeaderOptions } from "./leader-options.ts";
+import type { StandIn } from "./folders/stand-in.ts";
+import type { GroupHistory, HistoryStage, LeaderOptions } from "./leader-options.ts";
 import { Proposals } from "./proposals/pending-proposals.ts";
 import { Quiescence } from "./quiescence-state.ts";
 import { Freshness } from "./reads/freshness.ts";
@@ -129,6 +130,8 @@ export type LeaderEffect =
   | { readonly type: "notice"; readonly what: Notice; readonly peer: NodeId }
   /** Ask the host's peers whether a history may begin, and call `peersAgreed` once all have agreed. */
   | { readonly type: "ask-peers"; readonly voters: readonly NodeId[] }
+  /** Pass this to the host's register. */
+  | { readonly type: "history"; readonly history: GroupHistory; readonly stage: HistoryStage }
   /** Role, term or leader has changed. */
   | { readonly type: "role"; readonly role: Role; readonly term: number; readonly leader: NodeId | null };
 
@@ -304,6 +307,13 @@ export abstract class ReplicationState {
   groupId: number | undefined;
   charter: HeldCharter | undefined;
   rollCalls: RollCalls = new RollCalls();
+  /** The history that this folder has destroyed, until the folder has entries, or that history has added it again. */
+  destroyed: GroupHistory | undefined;
+  /** What the host's register was last told. */
+  noted:
+    | (Pick<GroupHistory, "id" | "hasBegun"> & { readonly members: Members; readonly stage: HistoryStage })
+    | undefined;
+  standIn: StandIn | undefined;
   /** Whether this member has joined a group that existed already. Its own list of first voters then means nothing. */
   hasJoined: boolean;
   /** The members that an empty log has without a charter. */
@@ -334,6 +344,7 @@ export abstract class ReplicationState {
     this.groupId =
       (stored.term > 0 && !stored.folder && options.marksFolder ? listedId : undefined) ?? stored.groupId;
     this.charter = stored.charter;
+    this.destroyed = options.founding?.destroyed;
     this.hasJoined = stored.joined === true;
     if (this.hasJoined && recovered.snapshot.index === 0) this.history.reset(noMembers);
     this.givenMembers = this.hasJoined ? noMembers : new Members(0, recovered.configuration);

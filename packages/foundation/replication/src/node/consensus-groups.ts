@@ -34,7 +34,7 @@ export interface ConsensusGroups
 }
 
 /** Many groups on one host, as the library returns them. A release may add to a handle. */
-export interface ConsensusGroupsHandle extends ConsensusGroups {
+export interface ConsensusGroupsHandle extends ConsensusGroups, Pick<AnyGroups, "missing"> {
   /** Closes all groups and their journal, as `using` does. */
   close(): Promise<void>;
   /** Stops this host's member of a group, and keeps its data. Does nothing if the group is not open. */
@@ -185,7 +185,7 @@ export async function openConsensusGroups<Body extends MessageBody>(
         );
       }
       refuseUnknown("groups.open", groupOptions, consensusOptionNames, protocol.errors.OptionError);
-      if (!groups.stored.includes(group)) await refuseOwnFolder(host, groupHost, protocol, group);
+      if (!groups.hasData(group)) await refuseOwnFolder(host, groupHost, protocol, group);
       const quiescence = {
         afterMs: quiesceAfterMs,
         group,

@@ -1,5 +1,5 @@
 // Derives the options of a member's core from the user's options, the host and the folder.
-import type { Opened } from "@coterie/log-engine";
+import type { DestroyOptions, Opened } from "@coterie/log-engine";
 import { linksOf } from "@coterie/log-engine/internal";
 import type { openJournal } from "@coterie/storage";
 import type { ConsensusProtocol, MessageBody } from "../consensus-protocol.ts";
@@ -11,7 +11,7 @@ import type { MemberPlacement } from "./leader-placement.ts";
 /** A journal that several groups share, and the function that deletes a member's records from the journal. */
 export interface SharedParts {
   readonly open: typeof openJournal;
-  readonly destroy: (check: () => void) => Promise<void>;
+  readonly destroy: (check: () => void, options?: DestroyOptions) => Promise<void>;
   readonly placement?: MemberPlacement;
   readonly isOfCluster?: boolean;
 }
@@ -52,6 +52,8 @@ export function coreOptionsOf<Command, Result, Query, Answer>(
       mark: registration?.mark,
       recorded: registration?.recorded,
       isReplaced: registration?.isReplaced,
+      destroyed: registration?.destroyed,
+      inherited: registration && (() => registration.inherited),
       awaitedPeers: () => registration?.awaited,
       hasObstacle: () => host.foundingObstacle?.() !== undefined,
     },

@@ -1,4 +1,4 @@
-import type { Opened } from "@coterie/log-engine";
+import type { DestroyOptions, Opened } from "@coterie/log-engine";
 import { destroyLog } from "@coterie/log-engine/internal";
 import { bytesCodec, type Host, nextOpening } from "@coterie/node-kit";
 import { ChannelInUseError } from "@coterie/transport";
@@ -11,8 +11,8 @@ export function destroyerOf(
   { host, epoch, protocol }: Pick<Opened<never, never, never, never, never>, "host" | "epoch" | "protocol">,
   folder: string,
   close: () => Promise<void>,
-  shared?: (check: () => void) => Promise<void>,
-): () => Promise<void> {
+  shared?: (check: () => void, options?: DestroyOptions) => Promise<void>,
+): (options?: DestroyOptions) => Promise<void> {
   const name = `${folder}/handles`;
   const opening = nextOpening(host, name);
   opening.end(opening.number);
@@ -24,17 +24,18 @@ export function destroyerOf(
         `destroy() has deleted nothing, because ${folder} was opened again. Call it on the latest handle.`,
       );
   };
-  const destroy = async (): Promise<void> => {
-    if (shared) return shared(demandLatest);
+  const destroy = async (options?: DestroyOptions): Promise<void> => {
+    if (shared) return shared(demandLatest, options);
     await close();
     // A member opens its channel first, so none can open while this call holds the channel.
     using channel = freeChannel(host, folder);
     demandLatest(channel === null);
+    if (options?.rejoins) await host.register?.forgetHistory?.(folder);
     await destroyLog(host.disk, folder, epoch);
     await host.register?.release(folder);
   };
-  return () => {
-    destroyed ??= destroy().catch((error: unknown) => {
+  return (options) => {
+    destroyed ??= destroy(options).catch((error: unknown) => {
       destroyed = undefined;
       throw error;
     });

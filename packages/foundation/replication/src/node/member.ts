@@ -5,6 +5,7 @@ import {
   type ConsensusEvents,
   type ConsensusHandle,
   type ConsensusStatus,
+  type DestroyOptions,
   type LeaderInspection,
   type Leadership,
   type LeaderWork,
@@ -89,7 +90,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   readonly #notices: Notices;
   readonly #whileLeader: WhileLeader;
   readonly #removeMetrics: (() => void) | undefined;
-  readonly #destroy: () => Promise<void>;
+  readonly #destroy: (options?: DestroyOptions) => Promise<void>;
   #elections = 0;
   #lastMembers = "";
   #hasReportedLeading = false;
@@ -140,6 +141,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       this.inspect().members.configuration,
     );
     if (warning !== undefined) host.warn(warning);
+    this.#noteGoingOnAlone();
     this.committedLog = new CommittedLog(opened as never, () => this.#core.inspection);
     this.#transfers = new LeadershipTransfers(clock, this.#core, errors, group);
     const membership: MembershipParts = {
@@ -556,6 +558,8 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
         return this.#notices.notice(effect.what, effect.peer);
       case "ask-peers":
         return this.#askPeers(effect.voters);
+      case "history":
+        return this.#registration?.noteHistory?.(effect.history, effect.stage);
       case "role":
         return this.#onRole(effect);
     }
@@ -596,11 +600,17 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   /** Called while there is a leader, so the voters belong together. */
   #noteVoters(): void {
     const { members, folder, leader } = this.inspect();
+    this.#noteGoingOnAlone();
     this.#host.settle?.(members.voters, leader ?? undefined);
     this.#registration?.noteMembers(idsIn(members.configuration));
     if (this.#keepsRecord && members.isVoter(this.#host.id))
       this.#registration?.keepRecord(members.voters, { asksPeers: !folder.isOriginal });
     this.#registration?.stopAsking?.();
+  }
+
+  #noteGoingOnAlone(): void {
+    const how = this.#core.goesOnAlone;
+    if (how !== undefined) this.#host.goOnAlone?.(how);
   }
 
   #onMembers(configuration: Configuration): void {
@@ -639,8 +649,8 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     }
   }
 
-  destroy(): Promise<void> {
-    return this.#destroy();
+  destroy(options?: DestroyOptions): Promise<void> {
+    return this.#destroy(options);
   }
 
   async #stepAside(): Promise<void> {

@@ -175,7 +175,7 @@ test("a leader refuses to replace itself by itself, and stays a voter", async (t
 });
 
 for (const isShared of [false, true])
-  test(`a voter that one process destroys and creates again has lost its disk, shared journal: ${isShared}`, async (t) => {
+  test(`a voter that one process destroys in order to rejoin has lost its disk, shared journal: ${isShared}`, async (t) => {
     const start = async (host, voters) => {
       const groups = isShared ? await createRaftGroups(host, smallJournal) : undefined;
       const open = async () => {
@@ -190,7 +190,7 @@ for (const isShared of [false, true])
     };
     const world = new World({ seed: 4, nodes: 3, start });
     await world.runFor(3_000);
-    await world.call("n3", ({ member, open }) => member.destroy().then(open));
+    await world.call("n3", ({ member, open }) => member.destroy({ rejoins: true }).then(open));
     const hasLostVote = () => world.node("n3").member.status().lostDiskSeenBy !== undefined;
     t.true(await world.until(hasLostVote, 1_000));
     t.true(await world.until(() => !hasLostVote(), 3_000));

@@ -115,7 +115,7 @@ test("a restored member counts again as soon as a leader confirms it, and also a
   t.is(await group.get(restored, "k"), 1);
 });
 
-test("one of two members with a restored folder waits until both are adopted", async (t) => {
+test("one of two members with a restored folder gets its vote back, and loses no write", async (t) => {
   const group = new Group(2);
   const { world } = group;
   const leader = await group.lead();
@@ -125,11 +125,7 @@ test("one of two members with a restored folder waits until both are adopted", a
   world.crash(restored);
   world.restore(restored, backup);
   world.start(restored);
-  await t.throwsAsync(
-    world.call(restored, (member) => member.barrier()),
-    { message: /adoptFolder/ },
-  );
-  group.adoptAll();
+  await world.call(restored, (member) => member.barrier());
   t.true(await group.put(await group.lead(), "l"));
   t.is(await group.get(restored, "k"), 1);
   world.crash(leader);

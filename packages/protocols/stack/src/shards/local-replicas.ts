@@ -89,7 +89,8 @@ export class LocalReplicas implements AsyncDisposable {
       // From now on, it acknowledges nothing that a leader could rely on.
       await log.close();
       if (this.#isFirstVoter(shard)) await noteLeftShard(host, name);
-      await log.destroy();
+      // The shard may have added this node again in the meantime.
+      await log.destroy({ rejoins: true });
     });
   }
 

@@ -98,7 +98,7 @@ export class DamagedLogs implements Disposable {
     await this.#awaitGoodCopy(error as Error, group, !members && origin.firstVoters.length === 1, signal);
     if (isShard) await noteLeftShard(host, group);
     else await (group === recordGroup ? origin.update({ firstVoters: [] }) : origin.renounce(group));
-    await raft.destroy(group);
+    await raft.destroy(group, { rejoins: true });
     this.#discarded.add(`the group ${group}`);
   }
 

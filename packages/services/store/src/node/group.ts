@@ -206,7 +206,7 @@ export class Group implements Base {
     const { changeable } = this;
     if (!changeable?.destroy) return this[Symbol.asyncDispose]();
     this.#close();
-    await this.#machine.destroy(() => changeable.destroy!());
+    await this.#machine.destroy(() => changeable.destroy!({ rejoins: true }));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

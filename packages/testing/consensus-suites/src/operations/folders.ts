@@ -69,13 +69,13 @@ export function replace(site: Site, id: NodeId, copy?: Copy): void {
   }
 }
 
-/** Deletes one group on a host, which then opens it again. */
-export function destroy(site: Site, id: NodeId, group: Group): Folder {
+/** Deletes one group on a host, which then opens it again. With `rejoins`, the group's leader may fill it again. */
+export function destroy(site: Site, id: NodeId, group: Group, rejoins = true): Folder {
   site.stage.count("destroy");
   site.note(id, `destroy(${group.name})`);
   const folder: Folder = {
     options: optionsAfterLoss(group, id, group.optionsOf(id)),
-    prepare: ({ groups }) => groups!.destroy(group.name),
+    prepare: ({ groups }) => groups!.destroy(group.name, { rejoins }),
   };
   group.folders.set(id, folder);
   site.update(id, group);

@@ -254,7 +254,7 @@ export const reuseName: Action = async (site, random, group) => {
   if (!site.settings.sharesHost) return;
   site.stage.count("reuse-name");
   for (const id of world.ids) world.start(id);
-  const folders = world.ids.map((id) => Object.assign(destroy(site, id, group), { isClosed: true }));
+  const folders = world.ids.map((id) => Object.assign(destroy(site, id, group, false), { isClosed: true }));
   const isDone = await site.until(() => folders.every(({ prepare }) => prepare === undefined), 3_000);
   if (isDone) group.begin(new Era());
   else afterLoss(site, group);

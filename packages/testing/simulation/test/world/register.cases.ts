@@ -283,14 +283,14 @@ test("register: a peer answers while its program is still starting", async (t) =
   t.true((await found(world, "n1", "raft/a")).isDone);
 });
 
-test("register: a dead host costs a message a minute, and none after the group has closed", async (t) => {
+test("register: a dead host costs two messages a minute, and none after the group has closed", async (t) => {
   const world = worldOf();
   world.crash("n3");
   const entry = await enter(world, "n1", "raft/a");
   await on(world, "n1", () => entry.keepRecord(voters, { asksPeers: false }));
   await world.runFor(3_600_000);
   const { sent } = world.network.counts;
-  t.true(sent < 80, `${sent} messages`);
+  t.true(sent < 160, `${sent} messages`);
   await on(world, "n1", () => entry[Symbol.dispose]());
   await world.runFor(3_600_000);
   t.is(world.network.counts.sent, sent);
@@ -384,7 +384,7 @@ test("register: messages of another shape are dropped", async (t) => {
       channel.send("n1", message);
   });
   await world.runFor(100);
-  t.deepEqual([world.failures, world.network.counts.sent], [[], 4]);
+  t.deepEqual([world.failures, world.network.counts.sent], [[], 6]);
 });
 
 test("register: a fault at any step loses no name, and leaves no record that lacks one", async (t) => {

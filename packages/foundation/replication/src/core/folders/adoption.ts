@@ -1,6 +1,7 @@
 import { Configuration, EntryKind, votersExcept } from "@coterie/log-engine";
 import type { NodeId } from "@coterie/ports";
 import { type Adoption, type Charter, Standing } from "../../gen/leader.ts";
+import { recoveredIn } from "../fingerprint.ts";
 import type { LeaderMessage, ReplicationState } from "../replication-state.ts";
 import { draftCharter, dropLog, holdCharter, logIdOf, membersOf } from "./charter.ts";
 import type { Report } from "./folder-state.ts";
@@ -21,6 +22,14 @@ export function skipTerms({ random, options }: ReplicationState, term: number): 
 /** Whether this folder is a copy of a group that never had a second member. Only the host's peers could know better. */
 export function adoptsItself(s: ReplicationState): boolean {
   return s.folder.isCopy && s.members.all.length === 1 && s.members.changedAt === 0 && isUnlisted(s);
+}
+
+/** A later copy of such a folder has another mark, so this is about the folder in its present place. */
+export function goesOnAlone(s: ReplicationState): "recovered" | "adopted-itself" | undefined {
+  const { members, id, folder } = s;
+  if (members.markOf(id) !== folder.mark) return undefined;
+  if (recoveredIn(members.configuration.firstMembers) > 0) return "recovered";
+  return s.charter?.charter?.adoption && members.voters.length === 1 ? "adopted-itself" : undefined;
 }
 
 /** Why a voter's report keeps this member from beginning the adoption; undefined if it does not. */

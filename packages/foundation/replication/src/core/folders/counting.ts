@@ -1,6 +1,7 @@
 import { type Folder, reachedByQuorum, type Tally, tally } from "@coterie/log-engine";
 import type { NodeId } from "@coterie/ports";
 import type { ReplicationState } from "../replication-state.ts";
+import { standsIn } from "./stand-in.ts";
 
 // Quorums consist of folders. Each message names its sender's folder, and an answer counts only if the configuration lists that
 // folder. All that a member knows about another one is about the folder that it has heard last.
@@ -19,16 +20,19 @@ export function isUncounted(s: ReplicationState, id: NodeId): boolean {
 /** Like `reachedByQuorum`. A voter that answers from an unlisted folder has reached nothing. */
 export function reachedByFolders(s: ReplicationState, reached: (voter: NodeId) => number): number {
   const { members } = s;
-  return reachedByQuorum(members, (voter, isOutgoing = false) =>
-    members.counts(voter, folderOf(s, voter), isOutgoing) ? reached(voter) : 0,
-  );
+  return reachedByQuorum(members, (voter, isOutgoing = false) => {
+    if (standsIn(s, voter, isOutgoing)) return reached(voter);
+    return members.counts(voter, folderOf(s, voter), isOutgoing) ? reached(voter) : 0;
+  });
 }
 
 /** Decides an election. The vote of an unlisted folder counts as a refusal. */
 export function countVotes(s: ReplicationState): Tally {
   const { members, votes } = s;
+  const counts = (id: NodeId, isFor: boolean, isOutgoing: boolean): boolean =>
+    standsIn(s, id, isOutgoing) ? isFor : isFor && members.counts(id, folderOf(s, id), isOutgoing);
   const counted = (isOutgoing: boolean): Map<NodeId, boolean> =>
-    new Map([...votes].map(([id, isFor]) => [id, isFor && members.counts(id, folderOf(s, id), isOutgoing)]));
+    new Map([...votes].map(([id, isFor]) => [id, counts(id, isFor, isOutgoing)]));
   return tally(members, counted(false), counted(true));
 }
 

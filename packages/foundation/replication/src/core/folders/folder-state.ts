@@ -57,6 +57,8 @@ export interface Report extends RollCall {
 /** What a member has found out since it last had a leader. */
 export class RollCalls {
   readonly reports: Map<NodeId, Report> = new Map();
+  /** The voters that still have the history that this folder has destroyed. */
+  readonly undestroyed: Set<NodeId> = new Set();
   askAt = 0;
   count = 0;
   /** The current round of questions to the host's peers. */

@@ -6,8 +6,10 @@ import { hasOtherFirstMembers, isOnlyVoter } from "../membership/first-members.t
 import type { LeaderMessage, ReplicationState } from "../replication-state.ts";
 import { completeAdoption, draftAdoption, ownAdoption, skipTerms } from "./adoption.ts";
 import { draftCharter, firstMembers, holdCharter, isObstructed, promisedCharter } from "./charter.ts";
+import { isHeir } from "./destroyed.ts";
 import { changeFolder, isUnlisted } from "./own-folder.ts";
 import { isAbandoned, promise } from "./roll-call.ts";
+import { wantsToStandIn } from "./stand-in.ts";
 
 // A history begins unanimously, because a voter that is silent may have the data. Each founder takes these steps by itself:
 //
@@ -81,13 +83,20 @@ export function advanceFounding(s: ReplicationState): void {
   const promised = promisedCharter(s);
   if (promised !== undefined && isAbandoned(s, promised)) holdCharter(s, undefined);
   if (!s.members.isVoter(s.id)) return;
+  if (wantsToStandIn(s) && havePeersAgreed(s)) {
+    s.standIn = { id: s.id, mark: s.folder.mark, membersIndex: s.members.changedAt };
+    s.rollCalls.askAt = s.now;
+    s.rollCalls.peers = "unasked";
+    return campaignSoon(s);
+  }
   if (promisedCharter(s) === undefined && ownAdoption(s) === undefined) {
     const draft = s.log.lastIndex === 0 ? draftFounding(s) : draftAdoption(s);
-    if (draft === undefined || !havePeersAgreed(s)) return;
+    if (draft === undefined || !havePeersAgreed(s) || isHeir(s, draft)) return;
     promise(s, draft);
   }
   const charter = ownAdoption(s) ?? ownFounding(s);
   if (charter === undefined || unpromised(s, charter).length > 0 || !havePeersAgreed(s)) return;
+  if (isHeir(s, charter)) return;
   holdCharter(s, { charter, isPromised: true, isOpen: true });
   if (charter.adoption) completeAdoption(s, charter);
   campaignSoon(s);

@@ -5,8 +5,10 @@ import type { ReplicationState } from "../replication-state.ts";
 import { adoptsItself, objectionOf, ownAdoption } from "./adoption.ts";
 import { promisedCharter } from "./charter.ts";
 import { isUncounted } from "./counting.ts";
+import { isHeir } from "./destroyed.ts";
 import { unpromised } from "./founding.ts";
 import { isUnlisted } from "./own-folder.ts";
+import { wantsToStandIn } from "./stand-in.ts";
 
 // Tells the operator whom a member without a leader waits for, and the way out.
 
@@ -22,6 +24,13 @@ export function obstacleOf(s: ReplicationState): string | undefined {
   const { reports } = s.rollCalls;
   const others = votersExcept(s.members, s.id);
   const withData = others.filter((id) => (reports.get(id)?.standing ?? Standing.EMPTY) !== Standing.EMPTY);
+  if (s.rollCalls.undestroyed.size > 0)
+    return `${s.id} has destroyed this group, but ${names([...s.rollCalls.undestroyed])} still has it. To begin again, destroy it there too. To keep it, remove ${s.id} and add it again, or call destroy with rejoins: true on ${s.id}, and open the group.`;
+  const isObjected = Boolean(s.options.founding?.awaitedPeers?.()?.objecting.length);
+  if (withData.length === 0 && !isObjected && isHeir(s, promisedCharter(s)))
+    return `The group has run before, with ${names(s.options.founding!.inherited!()!.members)}, but no folder that answers has its data. Open it on those nodes, or bring one of their earlier folders back. To accept the loss and begin again, destroy the group on all of them.`;
+  if (wantsToStandIn(s) && s.rollCalls.peers === "asked")
+    return peers(s, `The folder of ${s.id} is a copy, and the group may have got a third voter since.`);
   const isNew = s.log.lastIndex === 0 && withData.length === 0;
   if (isNew && s.options.needsAllFounders !== false && !(s.charter?.isOpen && s.charter.isPromised))
     return founding(s, others);

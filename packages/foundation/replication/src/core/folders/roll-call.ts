@@ -4,7 +4,9 @@ import { type Charter, type RollCall, Standing } from "../../gen/leader.ts";
 import { becomeFollower } from "../leadership.ts";
 import type { LeaderMessage, ReplicationState } from "../replication-state.ts";
 import { holdCharter, membersOf, promisedCharter } from "./charter.ts";
+import { isHeir } from "./destroyed.ts";
 import { isUnlisted } from "./own-folder.ts";
+import { isStandIn } from "./stand-in.ts";
 
 // A voter that has no leader and may not campaign asks the other voters about their folders. Their reports begin a history
 // (founding.ts), or explain the wait (obstacle.ts). A roll call also passes on the charter that its sender has promised.
@@ -51,7 +53,9 @@ export function report(s: ReplicationState, asks: boolean): { $case: "rollCall";
   const { index: lastIndex, term: lastTerm } = s.log.last;
   const { firstMembers } = s.members.configuration;
   const charter = s.charter?.isPromised ? s.charter.charter : undefined;
-  const value = { asks, standing: standingOf(s), firstMembers, charter, lastIndex, lastTerm };
+  const value: RollCall = { asks, standing: standingOf(s), firstMembers, charter, lastIndex, lastTerm };
+  if (s.destroyed) value.destroyed = s.destroyed.id ?? 0;
+  if (isStandIn(s)) value.standsInAt = s.members.changedAt;
   return { $case: "rollCall", value };
 }
 
@@ -70,6 +74,8 @@ export function onRollCall(
   // A question may be a late one from an earlier folder, so only answers are reports.
   if (listens && toMark !== undefined)
     reports.set(from, { ...call, mark, term, groupId: groupId ?? charterId });
+  if (call.standsInAt !== undefined && s.members.lists(s.id, s.folder) && s.members.isVoter(from))
+    s.standIn = { id: from, mark, membersIndex: call.standsInAt };
   const isUnused = call.charter !== undefined && call.charter.groupId !== (groupId ?? charterId);
   if (isUnused && mayPromise(s, call.charter!)) promise(s, call.charter!);
   // A non-voter has no timer for roll calls. It calls the roll only when it holds up another charter.
@@ -83,6 +89,7 @@ export function onRollCall(
 function mayPromise(s: ReplicationState, charter: Charter): boolean {
   const listed = membersOf(charter);
   if (promisedCharter(s) !== undefined || !listed.isVoter(s.id) || isAbandoned(s, charter)) return false;
+  if (charter.groupId === s.destroyed?.id || isHeir(s, charter)) return false;
   const standing = standingOf(s);
   return standing === Standing.EMPTY || (standing === Standing.ADOPTED && listed.lists(s.id, s.folder));
 }

@@ -52,6 +52,7 @@ export function changeMembers(s: ReplicationState, wanted: WantedMembers): numbe
   const refusal = refuseWitnesses(s.members, wanted) ?? refuseQuorum(wanted.voters, commitQuorum);
   if (refusal) return refusal;
   const { configuration } = s.members;
+  forgetSilentFolders(s, wanted.voters);
   if (!canEverDecide(s, wanted.voters, commitQuorum)) return "unreachable";
   const unmarked: Configuration = {
     voters: sorted(wanted.voters),
@@ -76,6 +77,14 @@ export function changeMembers(s: ReplicationState, wanted: WantedMembers): numbe
     ...(outgoingCommitQuorum ? { outgoingCommitQuorum } : {}),
     ...(explicitLeave ? { explicitLeave } : {}),
   });
+}
+
+/** A former member may have destroyed the folder that was last heard. It would take that mark for its old membership. */
+function forgetSilentFolders(s: ReplicationState, voters: readonly Member[]): void {
+  for (const { id } of voters) {
+    const isSilent = s.now - (s.probed.get(id) ?? Number.NEGATIVE_INFINITY) >= timeoutFor(s, id);
+    if (isSilent && !s.members.all.includes(id)) s.heard.delete(id);
+  }
 }
 
 /** Whether these voters have a quorum of listed folders. A renewal needs that quorum too, so without it the group would be lost. */

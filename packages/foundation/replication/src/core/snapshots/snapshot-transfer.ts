@@ -38,6 +38,7 @@ export function acceptsSnapshot(
 ): boolean {
   if (hasState === s.options.isWitness || hasOtherGroupId(s, groupId) || hasRivalEntries(s, groupId))
     return false;
+  if (groupId !== undefined && groupId === s.destroyed?.id) return false;
   // The leader's introduction must first show whether these entries can stay.
   if (s.hasNamelessLog && groupId !== undefined) return false;
   // A sender with this member's charter names it.

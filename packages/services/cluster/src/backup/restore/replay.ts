@@ -99,7 +99,8 @@ export class Replay implements AsyncDisposable {
     const { host, raft, origin, options, tell } = this.#parts;
     const [folder, { base, number, header, restoredAfter, idTime }] = [this.#folder, this.#path];
     if ((folder.checkpoint.merged ?? 0) > number) throw otherRestore();
-    for (const name of groupsOf(origin.restored ?? [], origin.restoredCounts)) await raft.destroy(name);
+    for (const name of groupsOf(origin.restored ?? [], origin.restoredCounts))
+      await raft.destroy(name, { rejoins: true });
     if (!(await this.#resume())) await this.#reset();
     else tell(`${host.id} continues the restore at segment ${folder.checkpoint.next}.`);
     await origin.update({
