@@ -65,11 +65,9 @@ const leftOut: readonly Op[] = [
   "addDefault",
   "addParticipant",
   "dropService",
-  "sortInQuery",
   "countInNewField",
   "changeShardKey",
   "forgetVersion",
-  "changeApply",
 ];
 
 const callEveryMs = 250;
