@@ -1,6 +1,4 @@
 // The nodes of atomic commit that one release runs. Node `a` coordinates, and `b` and `c` store the data.
-import assert from "node:assert/strict";
-import { globSync, readFileSync } from "node:fs";
 import * as commit from "@coterie/commit";
 import { createHost, type Host } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
@@ -48,15 +46,6 @@ export async function write(name: string, key?: string): Promise<string> {
 export function failAt(id: string, at: commit.StepState): void {
   const { host, coordinator } = nodes.get(id)!;
   coordinator.on("step", ({ state }) => state === at && host.fail(new Error("crash")));
-}
-
-/** Commits until `a` compacts its log, which writes the key of an earlier transaction a second time. */
-export async function compact(folder: string, key: string): Promise<void> {
-  const log = () => globSync(`${folder}/a/**/commit/decisions/*`).map((file) => readFileSync(file, "latin1"));
-  for (let round = 0; log().join().split(key).length < 3; round++) {
-    assert(round < 40, "The log was not compacted.");
-    await Promise.all(Array.from({ length: 250 }, (_, i) => write(`filler ${i}`)));
-  }
 }
 
 export const has = (id: string, name: string): boolean => nodes.get(id)!.store.peek(name) === true;

@@ -29,7 +29,6 @@ async function crashAndFinish(
   await Promise.all(ids.map(open));
   assert.equal(await on.call("write", "first", key), "committed");
   assert.equal(await on.call("write", "second"), "committed");
-  if (termination === "coordinator" && at === "committing") await on.call("compact", directory, key);
 
   // All nodes crash after the votes. The participants return before the coordinator.
   await on.call("failAt", "a", at);
