@@ -3,6 +3,7 @@ import { type Suite, simulate } from "@coterie/simulation";
 import { depth } from "@coterie/test-support";
 import test from "ava";
 import { suite as contract } from "../simulation/zab-contract.suite.ts";
+import { suite as deployments } from "../simulation/zab-deployments.suite.ts";
 import { suite as elections } from "../simulation/zab-elections.suite.ts";
 import { operated } from "../simulation/zab-histories.suite.ts";
 import { suite as order } from "../simulation/zab-order.suite.ts";
@@ -26,4 +27,5 @@ function worlds<Node, Call>(suite: Suite<Node, Call>, count: number) {
 worlds(contract, 1);
 worlds(elections, 1);
 worlds(order, 2);
+worlds(deployments, 5);
 testFolderWorlds(operated);
