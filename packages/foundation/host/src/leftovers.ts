@@ -1,3 +1,4 @@
+import { hash } from "node:crypto";
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileDisk } from "@coterie/storage";
@@ -9,7 +10,7 @@ import { fileDisk } from "@coterie/storage";
 //
 // The calls are synchronous, because the program may have filled Node's pool.
 
-/** The listed files by their paths. A tiny file, such as a journal's extent, has its content, and any other has null. */
+/** The listed files by their paths. A tiny file, such as a journal's extent, has a hash of its content, and any other has null. */
 type FileList = Record<string, string | null>;
 
 /** Where leftovers are kept, in case one of them was not the node's. */
@@ -32,8 +33,9 @@ function filesIn(directory: string): string[] {
   return files;
 }
 
+/** The content itself may be a secret of the program, and more users may be able to read the stamp. */
 function contentOf(path: string): string | null {
-  return statSync(path).size <= tinyBytes ? readFileSync(path, "base64") : null;
+  return statSync(path).size <= tinyBytes ? hash("sha256", readFileSync(path), "base64").slice(0, 8) : null;
 }
 
 /** Writes the list into a stamp. An incomplete list is no valid JSON, so it needs no sync. */
