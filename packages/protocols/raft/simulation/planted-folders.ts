@@ -138,6 +138,14 @@ const records: readonly PlantedBug[] = [
     "raft-hosts",
   ),
   bug(
+    "compaction-forgets-exclusions",
+    "leaves the excluded names out when it compacts the register",
+    `${register}/stored.ts`,
+    { find: '...hashChanges("excluded", this.excluded),', replace: "" },
+    20,
+    "raft-hosts",
+  ),
+  bug(
     "record-unused",
     "needs all voters for each new group",
     `${register}/stored.ts`,
