@@ -22,8 +22,8 @@ import {
 } from "../gen/follow.ts";
 import { reserveInstance } from "../instances.ts";
 import { inTurns } from "../long-tasks.ts";
+import { QueryWatch } from "../node/applying/query-watch.ts";
 import { StateGate } from "../node/applying/state-gate.ts";
-import { QueryWatch } from "../node/queries/query-watch.ts";
 import type { ProposeOptions, ReadOptions } from "../options.ts";
 import { Checks } from "../options.ts";
 import { refusalIn } from "../outsiders.ts";

@@ -11,7 +11,7 @@ import { checkedIsMember, ofMembers } from "../outsiders.ts";
 import type { Protocol } from "../protocol.ts";
 import { nothing } from "../snapshots/witness.ts";
 import { warnOfFields } from "../warn.ts";
-import type { WatchedMachine } from "./queries/query-watch.ts";
+import type { WatchedMachine } from "./applying/query-watch.ts";
 import type { MachineFields } from "./repair/initial-fields.ts";
 
 /** A group's opened folder, independent of its command type. */

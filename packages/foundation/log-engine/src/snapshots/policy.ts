@@ -1,6 +1,7 @@
 import type { Cancel } from "@coterie/ports";
 import { diskRoomOf } from "@coterie/storage";
 import { isDiskFull } from "@coterie/storage/errors";
+import { allowanceOf, type Rate } from "../allowance.ts";
 import type { LeaderInspection } from "../consensus.ts";
 import type { AnyOrderingCore } from "../core/ordering-core.ts";
 import type { SnapshotMeta } from "../gen/log.ts";
@@ -29,8 +30,11 @@ const bytesPerEntry = 256;
 const headroomBytesMin = 8 * 2 ** 20;
 /** A sole member takes an early snapshot if its state and its later entries are smaller than this. */
 const earlyBytesMax = 8 * 2 ** 20;
-/** It does so after this time without a command, and writes at most this much on average. */
-const [quietMs, quietBytesPerMs] = [500, 100];
+/** It does so after this time without a command. */
+const quietMs = 500;
+/** Such a snapshot counts as at least this many bytes, because each has its own file. A host takes one a second on average. */
+const quietBytesMin = 100_000;
+const quietRate: Rate = { perMs: quietBytesMin / 1_000, savingsMax: 64 * quietBytesMin };
 /** The pause after a snapshot for which the disk had no room. */
 const fullDiskMs = 2_000;
 
@@ -46,7 +50,6 @@ export class SnapshotPolicy {
   #cancelRetry: Cancel | undefined;
   #cancelQuiet: Cancel | undefined;
   #lastCommand = 0;
-  #quietAt = Number.NEGATIVE_INFINITY;
   #closed = false;
   /** A snapshot is due as soon as it can include this index. */
   #hurried = 0;
@@ -322,14 +325,21 @@ export class SnapshotPolicy {
 
   #takeWhenQuiet(): void {
     if (this.#cancelQuiet || !this.#takesEarly) return;
-    const { clock } = this.#opened.host;
     const seen = this.#lastCommand;
-    const restsUntil = this.#quietAt + this.#stateBytes / quietBytesPerMs;
-    this.#cancelQuiet = clock.wake(Math.max(clock.now() + quietMs, restsUntil), () => {
-      this.#cancelQuiet = undefined;
+    this.#afterQuiet(quietMs, () => {
       if (seen !== this.#lastCommand || !this.#takesEarly) return this.#takeWhenQuiet();
-      this.#quietAt = clock.now();
-      this.hurry(seen);
+      const allowance = allowanceOf(this.#opened.host, quietRate);
+      const debtMs = Math.max(0, -allowance.balance() / quietRate.perMs);
+      allowance.spend(Math.max(quietBytesMin, this.#stateBytes));
+      this.#afterQuiet(debtMs, () => this.#takesEarly && this.hurry(this.#lastCommand));
+    });
+  }
+
+  #afterQuiet(ms: number, next: () => unknown): void {
+    const { clock } = this.#opened.host;
+    this.#cancelQuiet = clock.wake(clock.now() + ms, () => {
+      this.#cancelQuiet = undefined;
+      next();
     });
   }
 

@@ -138,6 +138,34 @@ export function testChangingQueries(name, create) {
     t.deepEqual(await both(["latest", "latest"]), Array(2).fill([9, 9]));
   });
 
+  test(`${name}: with divergence: warn, queries may change the state, also if they overlap${slow}`, async (t) => {
+    const machine = stateMachine({
+      initial: { hits: 0 },
+      apply: () => 0,
+      query: async (state) => ++state.hits,
+    });
+    const { propose, restartAll, read, world } = group(create, abc, () => machine, { divergence: "warn" });
+    await propose("a", null);
+    t.deepEqual(await world.call("a", (member) => Promise.all([member.read(), member.read()])), [1, 2]);
+    await propose("a", null);
+    await world.runFor(3_000);
+    await restartAll();
+    t.is(await read("a"), 1);
+  });
+
+  test(`${name}: a sole member finds a change in the item that a query names, right after a command [slow]`, async (t) => {
+    const machine = stateMachine({
+      initial: { lists: new Map() },
+      apply(state) {
+        for (let id = 0; id < 7_000; id++) state.lists.set(id, [1, 2]);
+      },
+      query: ({ lists }, { id, sorts }) => (sorts ? lists.get(id).sort(descending) : lists.get(id))[0],
+    });
+    const { propose, read } = group(create, ["a"], () => machine);
+    await propose("a", null);
+    t.deepEqual([await read("a", { id: 6_999, sorts: true }), await read("a", { id: 6_999 })], [2, 1]);
+  });
+
   test(`${name}: a class whose digest shows a query's change gets its state from the log again${slow}`, async (t) => {
     class Scores {
       commands = json();

@@ -57,13 +57,15 @@ export class Comparison {
   /** `voters`: those that have a state. */
   judge(own: Digest, voters: readonly NodeId[]): Verdict {
     const reports = new Map([[this.#id, own]]);
-    const unsure: NodeId[] = [];
     for (const id of this.#latest.keys()) {
       const digest = id === this.#id ? undefined : this.find(id, own);
-      if (digest === undefined) continue;
-      if ((digest.followsQuery || digest.yields) && !digestsAgree(own, digest)) unsure.push(id);
-      else reports.set(id, digest);
+      if (digest) reports.set(id, digest);
     }
+    const counting = [...reports.values()].filter((one) => one === own || !(one.followsQuery || one.yields));
+    const unsure = [...reports.keys()].filter(
+      (id) => !counting.some((one) => digestsAgree(one, reports.get(id)!)),
+    );
+    for (const id of unsure) reports.delete(id);
     // Only this member's own digest tells whether it has written a new field too early.
     const agree = (one: Digest, other: Digest): boolean =>
       other === own ? digestsAgree(own, one) : digestsAgree(one, other);

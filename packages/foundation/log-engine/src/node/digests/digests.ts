@@ -4,8 +4,8 @@ import type { AnyOrderingCore } from "../../core/ordering-core.ts";
 import { type Digest, type DigestReport, type Entry, EntryKind, FirstEntry } from "../../gen/log.ts";
 import { warnOfMachine } from "../../warn.ts";
 import type { Applier } from "../applying/applier.ts";
+import { QueryWatch } from "../applying/query-watch.ts";
 import type { OpenedLog } from "../open.ts";
-import { QueryWatch } from "../queries/query-watch.ts";
 import type { RepairSource } from "../repair/repair.ts";
 import { Comparison, isComplete, type Verdict } from "./comparison.ts";
 import { causes, Doubt, type Hindrance } from "./doubt.ts";
@@ -90,6 +90,7 @@ export class Digests {
       new QueryWatch(machineFields, {
         host,
         group: options.group,
+        isLenient: () => this.#isLenient,
         began: () => this.changed(),
         unchecked: () => this.#noteUnchecked(),
         changed: () => this.#hashing.restart(),
@@ -149,9 +150,14 @@ export class Digests {
     return this.#suspicion.isTesting;
   }
 
+  /** Whether the program has chosen to be only warned, or its group is from before 2.0 and may rely on such queries. */
+  get #isLenient(): boolean {
+    return this.#isTrusting && (this.#opened.options.divergence === "warn" || !this.#stored.isEnforced);
+  }
+
   /** A program's own digest has no second state to test the suspicion, because its `apply` may have effects outside the state. */
   get #suspectsQueries(): boolean {
-    return this.queries?.isClean === false && this.#isTrusting && !this.#hasOwnDigest;
+    return this.queries?.isClean === false && this.#isTrusting && !this.#hasOwnDigest && !this.#isLenient;
   }
 
   #noteUnchecked(): void {
@@ -208,7 +214,8 @@ export class Digests {
     // No command lies between these two digests.
     const changed = before && this.#suspectsQueries ? differingParts(own, before) : [];
     if (changed.length > 0 && !this.#isStopped) return this.#blameQueries(changed);
-    if (this.#isUnstored) this.#stored.add(own, !this.#parts.applier.isIdle);
+    const followsQuery = own.followsQuery || (this.#isLenient && this.queries?.hasAnswered === true);
+    if (this.#isUnstored) this.#stored.add({ ...own, followsQuery }, !this.#parts.applier.isIdle);
     if (this.#isStopped) return;
     if (this.#parts.others().length === 0) this.#noteAgreement();
     // The same hash again shows that the queries since the first one were harmless.
@@ -279,7 +286,9 @@ export class Digests {
     const { type, equal, differing, unsure, majority } = verdict;
     const others = [...differing, ...unsure];
     this.#suspicion.agreed(own.index, equal);
-    if (others.length > 0 && own.followsQuery) {
+    // A state that no query has touched vouches for all that equal it.
+    const isUntouched = (id: NodeId): boolean => !this.#comparison.find(id, own)!.followsQuery;
+    if (others.length > 0 && own.followsQuery && !equal.some(isUntouched)) {
       this.#suspicion.raise(own, others);
       return "open";
     }
@@ -317,7 +326,6 @@ export class Digests {
    * of theirs, the lowest id prevails. Returns whether that settles the verdict.
    */
   #yieldTo(own: Digest, { differing, unsure, majority }: Verdict, voters: readonly NodeId[]): boolean {
-    if (this.#opened.options.divergence === "warn" || !this.#stored.isEnforced) return false;
     const reportOf = (id: NodeId): Digest => this.#comparison.find(id, own)!;
     const earlier = unsure.filter((id) => id < this.#opened.host.id && !reportOf(id).followsQuery).sort();
     const source = [...(majority ?? []), ...differing, ...earlier].find(

@@ -172,7 +172,7 @@ export const causes =
 
 const waysOut: Readonly<Record<Hindrance | "split", string>> = {
   results:
-    "It keeps its state, because it has acknowledged commands that may have had another effect on the others. That happens if a release adds or changes a command without raising version and versionOf. To keep these effects, stop sending such commands, call chooseState() on this member, and then finish the deployment. To give them up, restart this member with the others' release and an empty folder.",
+    "It keeps its state, because it has acknowledged commands that may have had another effect on the others. That happens if a release adds or changes a command without raising version and versionOf. To keep these effects, stop sending such commands, call chooseState() on this member, and then finish the deployment. That replaces the states of the others, which exportSnapshot() can save first. To give them up, restart this member with the others' release and an empty folder.",
   release:
     "They run another release, in which an existing command has another effect. Restart this member with their release. Then put the new behavior into a new command, and raise version and versionOf.",
   repairs:

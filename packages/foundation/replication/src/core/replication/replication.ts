@@ -88,6 +88,13 @@ function tellCommitAhead(s: ReplicationState, peer: NodeId, progress: Progress):
 
 /** Sends one append request that begins at `next`. Returns false if the follower needs a snapshot instead. */
 function sendEntries(s: ReplicationState, peer: NodeId, progress: Progress, last: number): boolean {
+  // Only the follower can tell that its log is empty. Its first acknowledgement may be late.
+  const mayBeEmpty = progress.next === 1 && progress.firstSnapshotIndex === undefined && !progress.transfers;
+  if (mayBeEmpty && s.lastCommand > 0 && !s.members.isWitness(peer)) {
+    progress.becomeProbe(s.log.lastIndex + 1);
+    sendProbe(s, peer, progress);
+    return true;
+  }
   const prevLogIndex = progress.next - 1;
   const prevLogTerm = s.log.term(prevLogIndex);
   if (prevLogTerm === undefined || (prevLogIndex === 0 && needsState(s, peer))) {
@@ -178,6 +185,8 @@ function onRejected(
   if (stale || progress.state === "snapshot") return;
   const agree = s.log.latestNotAfter(hintIndex, hintTerm);
   progress.becomeProbe(Math.min(agree, index - 1) + 1);
+  // Later attempts keep the index, so that they can continue with the same snapshot.
+  if (progress.next === 1 && s.lastCommand > 0) progress.firstSnapshotIndex ??= s.lastCommand;
   // If the next request would be the same, the follower has lost acknowledged entries. Do not repeat it right away.
   progress.probing = progress.next - 1 === index;
 }

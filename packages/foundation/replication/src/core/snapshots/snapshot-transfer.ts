@@ -12,9 +12,6 @@ import type { ReplicationState } from "../replication-state.ts";
 
 /** Asks the node to send the latest snapshot to a follower that needs compacted entries. */
 export function sendSnapshot(s: ReplicationState, to: NodeId, progress: Progress): void {
-  // Later attempts keep the index, so that they can continue with the same snapshot.
-  if (progress.next === 1 && !progress.transfers && s.lastCommand > 0)
-    progress.firstSnapshotIndex = s.lastCommand;
   progress.becomeSnapshot(s.log.base.index);
   // A witness needs only the snapshot's position.
   if (s.members.isWitness(to)) return s.ask({ type: "transfer", to, stateless: true });

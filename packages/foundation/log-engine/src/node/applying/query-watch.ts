@@ -7,8 +7,8 @@ import {
   type StateChange,
   StateImage,
 } from "@coterie/state-machine/internal";
+import { type Allowance, allowanceOf, type Rate } from "../../allowance.ts";
 import { warnOfMachine } from "../../warn.ts";
-import { type Allowance, allowanceOf, budgets } from "./allowance.ts";
 
 /** A state machine in memory. */
 export type WatchedMachine<Query, Answer> = Pick<
@@ -19,6 +19,8 @@ export type WatchedMachine<Query, Answer> = Pick<
 export interface QueryWatchParts {
   readonly host: Pick<Host, "clock" | "random" | "warn">;
   readonly group: string;
+  /** Whether the group tolerates queries that change the state. A change then stays, and is only counted. */
+  readonly isLenient?: () => boolean;
   /** Called before the first query. */
   readonly began?: () => void;
   /** Called after a query whose changes might have gone unnoticed. */
@@ -36,6 +38,12 @@ interface Taken {
   /** The asynchronous queries that run on this image. */
   running: number;
 }
+
+/** How many values of the state the check of one query may cover. The least is always allowed. */
+const budgets = { least: 16, usual: 512, most: 16_384 } as const;
+/** Checks take about this many values in a millisecond, and may take a hundredth of the time. */
+const valuesPerMs = 20_000;
+const rate: Rate = { perMs: valuesPerMs / 100, savingsMax: 16 * budgets.most };
 
 const advice =
   "Let query only read, for example with toSorted instead of sort, and keep caches outside the state.";
@@ -58,17 +66,20 @@ export class QueryWatch<Query, Answer> {
   readonly #allowance: Allowance;
   readonly #guarded: Map<string | undefined, number> = new Map();
   #taken: Taken | undefined;
+  /** Whether the state has once been too large for the largest budget. */
+  #isLarge = false;
   #warned: string | undefined;
 
   constructor(machine: WatchedMachine<Query, Answer>, parts: QueryWatchParts) {
     this.#machine = machine;
     this.#parts = parts;
-    this.#allowance = allowanceOf(parts.host);
+    this.#allowance = allowanceOf(parts.host, rate);
   }
 
   query(query: Query): Answer {
     if (!this.hasAnswered) this.#parts.began?.();
     this.hasAnswered = true;
+    if (this.changes > 0 && this.#parts.isLenient?.()) return this.#machine.query(query);
     if (!this.#machine.queriedState) return this.#runInClass(query);
     const queried = this.#machine.queriedState(query);
     if (!queried) return this.#machine.query(query);
@@ -82,12 +93,22 @@ export class QueryWatch<Query, Answer> {
       if (!isThenable(answer)) this.#check(taken);
     }
     if (isThenable(answer)) return this.#checkLater(taken, query, answer) as Answer;
-    if (taken.running > 0 && changes !== this.changes) throw overlapped();
+    if (taken.running > 0 && this.#hasUndoneSince(changes)) throw overlapped();
     return answer;
   }
 
+  #hasUndoneSince(changes: number): boolean {
+    return changes !== this.changes && !this.#parts.isLenient?.();
+  }
+
+  #budget(): number {
+    const balance = this.#allowance.balance();
+    if (balance > rate.savingsMax / 2 && !this.#isLarge) return budgets.most;
+    return balance > 0 ? budgets.usual : budgets.least;
+  }
+
   #imageOf(queried: QueriedState, query: Query): Taken {
-    const budget = this.#allowance.budget();
+    const budget = this.#budget();
     const last = this.#taken?.of === queried ? this.#taken : undefined;
     if (last) {
       const isEnough = last.image.isComplete
@@ -98,8 +119,11 @@ export class QueryWatch<Query, Answer> {
     }
     const keys = budget === budgets.least ? [] : [...keysIn(query)];
     const image = new StateImage(queried.state, { budget, guarded: this.#guarded, keys });
-    this.#taken = { of: queried, image, budget, running: 0 };
-    return this.#paid(this.#taken, budget, 3);
+    this.#taken = this.#paid({ of: queried, image, budget, running: 0 }, budget, 3);
+    if (budget !== budgets.most || image.isComplete) return this.#taken;
+    // A smaller image skips the large collections, and so reaches the items that the query names.
+    [this.#isLarge, this.#taken] = [true, undefined];
+    return this.#imageOf(queried, query);
   }
 
   /** To take an image costs about twice as much as to compare it. */
@@ -117,7 +141,7 @@ export class QueryWatch<Query, Answer> {
     if (this.#isCurrent(taken, query)) this.#check(taken);
     else this.#noteUnchecked();
     if (end.status === "rejected") throw end.reason;
-    if (isAlone || changes === this.changes) return end.value;
+    if (isAlone || !this.#hasUndoneSince(changes)) return end.value;
     throw overlapped();
   }
 
@@ -130,9 +154,12 @@ export class QueryWatch<Query, Answer> {
     }
   }
 
-  #check({ of, image }: Taken): void {
+  #check({ of, image, running }: Taken): void {
+    // An idle group must not keep a large image.
+    if (running === 0 && image.size > budgets.usual && this.#guarded.size === 0) this.#taken = undefined;
     if (!image.isComplete) this.#noteUnchecked();
     if (!image.hasChanged) return;
+    if (this.#parts.isLenient?.()) return this.#tolerate();
     of.abandonSnapshots(new TypeError(`A query has changed the state during the snapshot. ${advice}`));
     this.#changed(image.undo());
   }
@@ -140,6 +167,11 @@ export class QueryWatch<Query, Answer> {
   #noteUnchecked(): void {
     this.isClean = false;
     this.#parts.unchecked?.();
+  }
+
+  #tolerate(): void {
+    this.changes++;
+    [this.isClean, this.#taken] = [false, undefined];
   }
 
   #changed(changes: readonly StateChange[]): void {
@@ -160,21 +192,26 @@ export class QueryWatch<Query, Answer> {
   #runInClass(query: Query): Answer {
     const machine = this.#machine;
     if (!machine.digest || machine.prepareApply) return machine.query(query);
-    const isChecked = this.changes > 0 || this.#allowance.budget() !== budgets.least;
+    const isChecked = this.changes > 0 || this.#budget() !== budgets.least;
     const before = isChecked ? this.#digest() : undefined;
     const answer = machine.query(query);
     if (before === undefined || isThenable(answer)) return answer;
-    if (this.#digest() !== before) this.found([undefined]);
+    if (this.#digest() === before) return answer;
+    if (this.#parts.isLenient?.()) this.#tolerate();
+    else this.found([undefined]);
     return answer;
   }
 
   #digest(): string | undefined {
-    const digest = (): string => String(this.#machine.digest!());
+    const { clock } = this.#parts.host;
+    const began = clock.now();
     try {
-      return this.changes > 0 ? digest() : this.#allowance.spendOn(digest);
+      return String(this.#machine.digest!());
     } catch {
       // A digest need not work on the first states.
       return undefined;
+    } finally {
+      if (this.changes === 0) this.#allowance.spend(budgets.least + (clock.now() - began) * valuesPerMs);
     }
   }
 
