@@ -297,7 +297,7 @@ export interface ConsensusHandle<Command, Result, Query, Answer>
   /**
    * Ends a divergence: the other members replace their states with this member's. Resolves once most voters have it, or at once if
    * this member knows of no difference. Throws `TimeoutError`, `WitnessError`, `StoppedError`, or the signal's reason. Throws
-   * `DivergedError` if another state has a majority, and this member has acknowledged no command that the others may lack.
+   * `DivergedError` on a member that only waits to fetch the state of the majority.
    */
   chooseState(wait?: Wait): Promise<void>;
   /**

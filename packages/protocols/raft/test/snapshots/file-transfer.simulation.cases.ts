@@ -100,7 +100,7 @@ test("a leader without room for a copy keeps running, and sends the copy once th
     throw new DiskFullError("The disk is full.");
   };
   world.start("n3");
-  await world.runFor(59_000);
+  await world.runFor(4_000);
   t.deepEqual(scene.did, ["copy"]);
   await scene.check();
   t.deepEqual([scene.did, world.failures], [["copy", "copy", "install"], []]);

@@ -142,6 +142,8 @@ export class DeploymentRun {
   /** Chooses the state of an upgraded member that refuses calls. If only old members refuse, they give up their states. */
   async #keepNewEffect(): Promise<void> {
     const site = this.#site;
+    // A member gives the missing reports some time before it refuses calls.
+    await site.sleep(noticeMs);
     this.#demandWarning("version");
     await this.#chooseStates(site.members.filter((id) => site.releaseOf(id) === 2));
     for (const id of site.members)

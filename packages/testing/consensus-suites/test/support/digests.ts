@@ -126,7 +126,7 @@ export function testDigests(name, create) {
         await replace("a", { fields: { deposits: 0 }, extra });
         await deposit("b");
         t.deepEqual(await balances(), ["DivergedError", 200, 200]);
-        t.regex(await refusalOf("a"), /in state\.\w+, so .* Restart this member with their release/);
+        t.regex(await refusalOf("a"), /in state\.\w+, so .* restart this member with the others' release/);
         await restart("a", { fields: {}, extra: () => 0 });
         t.deepEqual(await balances(), [200, 200, 200]);
       }
@@ -155,6 +155,31 @@ export function testDigests(name, create) {
       }
     },
   );
+
+  scene(
+    "an upgraded member also keeps the effect of a command that another member has acknowledged",
+    async (t) => {
+      const { restart, deposit, call, balances } = banks(create, abc);
+      await deposit();
+      await restart("a", { extra: (_, __, amount) => (amount === 0 ? 7 : 0) });
+      await call("b", (member) => member.propose(0));
+      await deposit("b", 5_000);
+      t.deepEqual(await balances(), ["DivergedError", 200, 200]);
+      await call("a", (member) => member.chooseState());
+      t.deepEqual(await balances(), [207, 207, 207]);
+    },
+  );
+
+  scene("an empty member gets no old command from a leader that has not applied its log yet", async (t) => {
+    const { restart, deposit, read, world } = banks(create, abc);
+    await deposit();
+    for (const id of abc) world.crash(id, "process");
+    world.wipe("c");
+    await restart("c", { extra: () => -1 });
+    for (const id of ["a", "b"]) world.start(id);
+    await world.runFor(8_000);
+    t.not(await read("c", { consistency: "stale" }), 99);
+  });
 
   scene("a member whose state was damaged heals, although it has acknowledged commands", async (t) => {
     let damage = 1;

@@ -179,8 +179,7 @@ export class StateFeed<Message, Command, Result, Query, Answer> {
         else fail(unread || isDiskFull(error) ? error : thrown(error));
       },
     );
-    this.#parts.digests?.replay.end();
-    this.#parts.digests?.forgetOwn();
+    this.#parts.digests?.installed(snapshot.meta.index);
   }
 
   /** A state machine cannot recognize the commands of its later versions, so the log names them. Throws `NewerDataError`. */

@@ -55,6 +55,10 @@ export class Digests {
   #lastOwnCommand: number;
   /** Verdicts before this index are outdated, because the state was right there. */
   #rightAt = 0;
+  /** The last index at which this member knew of no difference, although a sample may have missed one. */
+  #unsuspectedAt: number;
+  /** Whether this process has joined a group with commands, which it may have done with a new release. */
+  #hasJoinedLate: boolean;
   #repairedAt: readonly number[] = [];
   #warnedAt = Number.NEGATIVE_INFINITY;
   /** Why the state was last made again from this member's own log, unless it has been right or was replaced since. */
@@ -74,6 +78,8 @@ export class Digests {
     const stored = new StoredDigests(durable.journal, host.clock);
     this.#stored = stored;
     this.#lastOwnCommand = stored.hasOwnResults ? stored.doubtedAt : 0;
+    this.#unsuspectedAt = stored.doubtedAt > 0 ? stored.doubtedAt - 1 : durable.recovered.snapshot.index;
+    this.#hasJoinedLate = durable.recovered.log.lastIndex > 0;
     // `beginFrom` has begun this group.
     if (durable.recovered.state === null && durable.recovered.snapshot.index > 0) stored.enforce();
     this.#hashing = new Hashing({
@@ -143,12 +149,20 @@ export class Digests {
     if (this.#stored.digests.length > 0) this.#stored.replace([]);
   }
 
-  // Queries that change the state.
-
-  /** Whether a query may have changed the state, so that a new snapshot could keep that change for good. */
-  get isTestingQueries(): boolean {
-    return this.#suspicion.isTesting;
+  /** Called when the leader's snapshot replaces the state. */
+  installed(index: number): void {
+    this.#hasJoinedLate ||= this.#lastCommand === 0;
+    this.#unsuspectedAt = index;
+    this.replay.end();
+    this.forgetOwn();
   }
+
+  /** Whether a new snapshot could keep a mistake for good, which the log can still undo. */
+  get mayHoldMistake(): boolean {
+    return this.#suspicion.isTesting || this.doubt.difference?.hindrance === "code";
+  }
+
+  // Queries that change the state.
 
   /** Whether the program has chosen to be only warned, or its group is from before 2.0 and may rely on such queries. */
   get #isLenient(): boolean {
@@ -197,14 +211,14 @@ export class Digests {
 
   /** Whether a restart would apply commands again that no stored digest of the whole state covers. */
   get #isUnstored(): boolean {
-    if (!this.#isTrusting || this.#opened.replica.isOnDisk || this.#hasWrongRelease) return false;
+    if (!this.#isTrusting || this.#opened.replica.isOnDisk || this.#mayGoBack) return false;
     return this.#lastCommand > this.#stored.coveredIndex;
   }
 
-  /** The way out is then a restart with the others' release, whose replay gives another state. */
-  get #hasWrongRelease(): boolean {
-    const { majority, hindrance } = this.doubt.difference ?? {};
-    return majority !== undefined && hindrance === "release";
+  /** Whether a restart with the others' release may replay to their state. No caller has seen a result that it would change. */
+  get #mayGoBack(): boolean {
+    const { majority, hindrance, hasOwnResults } = this.doubt.difference ?? {};
+    return majority !== undefined && hindrance === "code" && !hasOwnResults;
   }
 
   #made(made: Digest): void {
@@ -294,6 +308,7 @@ export class Digests {
     }
     if (others.length > 0 && own.yields && this.#yieldTo(own, verdict, full)) return type;
     if (others.length === 0 && equal.length > 0) this.#noteAgreement();
+    if (type === "right") this.#unsuspectedAt = Math.max(this.#unsuspectedAt, own.index);
     if (type === "right" && isComplete(own)) this.#noteRight(own, verdict, full);
     // The reports that have raised the doubt may be of states that no longer exist.
     if (type === "right" && this.doubt.settle(own)) this.#rightAt = own.index + 1;
@@ -344,16 +359,20 @@ export class Digests {
   #resolve(own: Digest, verdict: Verdict): void {
     const { majority, differing } = verdict;
     const theirs = this.#comparison.find((majority ?? differing)[0]!, own)!;
-    const hasOwnResults = this.#lastOwnCommand > this.#rightAt && this.#parts.mayMeetNewCommands();
+    const mayBeNew = this.#parts.mayMeetNewCommands();
+    const hasOwnResults = mayBeNew && this.#lastOwnCommand > this.#rightAt;
     const isOtherRelease = theirs.release !== own.release;
+    const { replica, durable } = this.#opened;
+    const canTestCode =
+      !replica.isOnDisk && (durable.snapshots.latest?.meta.index ?? 0) <= this.#unsuspectedAt;
     let hindrance: Hindrance | undefined;
-    if (hasOwnResults) hindrance = "results";
-    else if (isOtherRelease) hindrance = "release";
+    if (hasOwnResults || isOtherRelease || (mayBeNew && this.#hasJoinedLate && canTestCode))
+      hindrance = "code";
     else if (!this.#admitsRepair()) hindrance = "repairs";
     if (majority && !hindrance) return this.#take(own, majority);
     if (majority) this.#parts.handOver();
-    // If the log gives the state of the others, this one was damaged, and its results are not worth keeping.
-    const mayBeDamaged = majority && hasOwnResults && !isOtherRelease && !this.#rebuiltFor;
+    // If the log gives the state of the others, this one was damaged, and is not worth keeping.
+    const mayBeDamaged = majority && hindrance === "code" && !isOtherRelease && !this.#rebuiltFor;
     if (mayBeDamaged && this.#rebuild("difference", differenceText(own, majority))) {
       if (!this.doubt.isRefusing) this.doubt.end();
       return;
@@ -363,7 +382,7 @@ export class Digests {
       hasOwnResults,
       hindrance,
     });
-    if (this.#hasWrongRelease && this.#stored.digests.length > 0) this.#stored.replace([]);
+    if (this.#mayGoBack && this.#stored.digests.length > 0) this.#stored.replace([]);
   }
 
   #admitsRepair(): boolean {

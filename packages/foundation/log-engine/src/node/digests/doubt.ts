@@ -16,10 +16,10 @@ export interface DoubtParts {
 }
 
 /**
- * Why a member does not fetch the state of most voters. `results`: it has returned results that their state may lack. `release`:
- * they run another release, so it would differ again. `repairs`: it has fetched their state too often.
+ * Why a member does not fetch the state of most voters. `code`: it may run other code than they do, so their state may lack the
+ * effect of a command. `repairs`: it has fetched their state too often.
  */
-export type Hindrance = "results" | "release" | "repairs";
+export type Hindrance = "code" | "repairs";
 
 /** What a member knows of a difference beyond the verdict. */
 export interface Finding {
@@ -133,7 +133,7 @@ export class Doubt {
   async choose(wait: Wait): Promise<void> {
     const { protocol, options, limits } = this.#opened;
     if (this.#difference === undefined) return;
-    if (this.#difference.majority && this.#difference.hindrance !== "results") throw this.refusal();
+    if (this.#difference.majority && this.#difference.hindrance !== "code") throw this.refusal();
     const { timeoutMs = limits.timeoutMs } = wait;
     const what = inGroup("The choice of a state", options.group);
     const timedOut = (): Error =>
@@ -168,13 +168,10 @@ export class Doubt {
 }
 
 export const causes =
-  'Check that apply uses neither Date.now() (use at.time) nor Math.random(), that no query changes the state, and that no release has changed the effect of an existing command. See "Divergence" in docs/state-machines.md of @coterie/raft.';
+  'Check that apply uses neither Date.now() (use at.time) nor Math.random(), that no query changes the state, and that no release has changed a command, or added one without raising version. See "Divergence" in docs/state-machines.md of @coterie/raft.';
 
 const waysOut: Readonly<Record<Hindrance | "split", string>> = {
-  results:
-    "It keeps its state, because it has acknowledged commands that may have had another effect on the others. That happens if a release adds or changes a command without raising version and versionOf. To keep these effects, stop sending such commands, call chooseState() on this member, and then finish the deployment. That replaces the states of the others, which exportSnapshot() can save first. To give them up, restart this member with the others' release and an empty folder.",
-  release:
-    "They run another release, in which an existing command has another effect. Restart this member with their release. Then put the new behavior into a new command, and raise version and versionOf.",
+  code: "It keeps its state, because a command may have had another effect here than on the others. That happens if a release changes a command, or adds one without raising version and versionOf. If this member has the newer release and its effects must stay, stop sending that command, call chooseState() on this member, and finish the deployment. That replaces the other states, which exportSnapshot() can save first. Otherwise, restart this member with the others' release, and with an empty folder if it still refuses.",
   repairs:
     "It has fetched their state three times within an hour, and does so again after that hour or a restart.",
   split:

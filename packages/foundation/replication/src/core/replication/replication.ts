@@ -3,7 +3,7 @@ import { firstEntryHeadBytes } from "@coterie/log-engine/internal";
 import type { NodeId } from "@coterie/ports";
 import type { AppendRequest, AppendResponse, Heartbeat, HeartbeatResponse } from "../../gen/leader.ts";
 import { backlogReport, noteBacklog } from "../election/backlog.ts";
-import { folderOf, reachedByFolders } from "../folders/counting.ts";
+import { folderOf, isUncounted, reachedByFolders } from "../folders/counting.ts";
 import { hasAcknowledged } from "../folders/own-folder.ts";
 import { firstMembersFor, sendHeartbeat } from "../heartbeats.ts";
 import { afterCommit } from "../membership/membership-changes.ts";
@@ -88,6 +88,7 @@ function tellCommitAhead(s: ReplicationState, peer: NodeId, progress: Progress):
 
 /** Sends one append request that begins at `next`. Returns false if the follower needs a snapshot instead. */
 function sendEntries(s: ReplicationState, peer: NodeId, progress: Progress, last: number): boolean {
+  if (progress.next === 1 && awaitsOwnState(s, peer)) return false;
   // Only the follower can tell that its log is empty. Its first acknowledgement may be late.
   const mayBeEmpty = progress.next === 1 && progress.firstSnapshotIndex === undefined && !progress.transfers;
   if (mayBeEmpty && s.lastCommand > 0 && !s.members.isWitness(peer)) {
@@ -120,6 +121,13 @@ function sendEntries(s: ReplicationState, peer: NodeId, progress: Progress, last
     progress.sent(sentIndex, s.log.bytesBetween(prevLogIndex, sentIndex));
   }
   return true;
+}
+
+/** Whether an empty member must wait until this leader has applied the earlier terms' entries. No commit needs that member. */
+function awaitsOwnState(s: ReplicationState, peer: NodeId): boolean {
+  if (!s.options.founding || s.lastApplied.index >= s.termStart - 1 || s.members.isWitness(peer))
+    return false;
+  return !s.members.isVoter(peer) || isUncounted(s, peer);
 }
 
 /**
