@@ -67,7 +67,7 @@ export class Callers {
   async depositOn(id: NodeId, group: Group, command: Command): Promise<Attempt<unknown>> {
     const site = this.#site;
     const isEdited =
-      command.account === rareAccount && site.program.breaks === "apply" && site.upgraded.size > 0;
+      command.account === rareAccount && site.program.breaks === "apply" && site.mayMeetSecondRelease;
     site.mayDiverge ||= isEdited;
     group.books.try(command.id, site.world.now, isEdited);
     const attempt = await this.propose(id, group, command);

@@ -49,6 +49,7 @@ export class Machines {
     const folder = wanted === "emptied" && members.length < 3 ? "kept" : wanted;
     const first = folder === "copied twice" ? world.backUp(id) : undefined;
     if (first) await this.#fillLogs(id);
+    site.mayMeetSecondRelease ||= release === 2 && folder !== "emptied";
     await this.stop(id);
     if (folder !== "kept") {
       site.note(`has ${folder} its folder`);
@@ -71,6 +72,7 @@ export class Machines {
 
   /** Restarts these nodes at once, and does not wait until they are ready. */
   async restartTogether(ids: readonly NodeId[], releaseOf: (id: NodeId) => Release): Promise<void> {
+    this.#site.mayMeetSecondRelease ||= ids.some((id) => releaseOf(id) === 2);
     await Promise.all(ids.map((id) => this.stop(id)));
     await Promise.all(ids.map((id) => this.start(id, releaseOf(id))));
   }

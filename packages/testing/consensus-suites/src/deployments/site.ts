@@ -57,6 +57,8 @@ export class Site {
   readonly steps: string[] = [];
   /** Whether a command that the releases apply differently was proposed after the first deployment. */
   mayDiverge = false;
+  /** Whether a member may apply the next command for the first time in the second release, also when it catches up. */
+  mayMeetSecondRelease = false;
   nextCommand: "unused" | "perhaps used" | "used" = "unused";
   readonly #deployed: Deployed;
   readonly #stoppedAt = new Map<NodeId, number>();
@@ -118,6 +120,7 @@ export class Site {
     this.stops.delete(id);
     this.#releases.set(id, release);
     if (release === 2) this.upgraded.add(id);
+    this.mayMeetSecondRelease ||= release === 2;
     this.world.start(id);
   }
 
