@@ -44,6 +44,8 @@ export function isHeir(s: ReplicationState, charter: Charter | undefined): boole
   if (charter !== undefined && (charter.adoption || charter.groupId === inherited.id)) return false;
   // A group that has moved on to other nodes is theirs to defend, as the host's peers.
   if (!inherited.members.some((id) => id === s.id || s.members.isVoter(id))) return false;
+  // The others were destroyed while this member was open. Its own `destroy` follows, and would hit the new history.
+  if (s.rollCalls.hasMetInherited) return true;
   return !inherited.members.some((id) => {
     const destroyed = s.rollCalls.reports.get(id)?.destroyed;
     return destroyed !== undefined && (!destroyed || destroyed === (inherited.id ?? destroyed));

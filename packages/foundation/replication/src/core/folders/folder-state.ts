@@ -59,6 +59,8 @@ export class RollCalls {
   readonly reports: Map<NodeId, Report> = new Map();
   /** The voters that still have the history that this folder has destroyed. */
   readonly undestroyed: Set<NodeId> = new Set();
+  /** Whether a voter has reported the data of a group that this folder has inherited. */
+  hasMetInherited?: true;
   askAt = 0;
   count = 0;
   /** The current round of questions to the host's peers. */

@@ -74,6 +74,7 @@ export function onRollCall(
   // A question may be a late one from an earlier folder, so only answers are reports.
   if (listens && toMark !== undefined)
     reports.set(from, { ...call, mark, term, groupId: groupId ?? charterId });
+  if (call.lastIndex > 0 && isHeir(s, undefined)) s.rollCalls.hasMetInherited = true;
   if (call.standsInAt !== undefined && s.members.lists(s.id, s.folder) && s.members.isVoter(from))
     s.standIn = { id: from, mark, membersIndex: call.standsInAt };
   const isUnused = call.charter !== undefined && call.charter.groupId !== (groupId ?? charterId);
