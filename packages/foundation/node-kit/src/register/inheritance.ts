@@ -53,6 +53,7 @@ export class Inheritance {
       // Another process or folder has its names in another order.
       if (before && (before.epoch !== page.epoch || before.mark !== page.mark)) return this.#ask(host, 0);
       if (page.next !== undefined) return this.#ask(host, page.next, page);
+      if (page.isComplete === true) this.note({ type: "surveyed", host });
       this.#asked.set(host, undefined);
     });
     this.#asked.set(host, cancel);
@@ -111,8 +112,11 @@ export class Inheritance {
       bequests.push(bequest);
       ids += bequest.ids.length + 2;
     }
+    const isNamed = ([name, ids]: [string, readonly NodeId[] | undefined]): boolean =>
+      ids?.includes(heir) === false || this.bequestOf(name, heir) !== undefined;
     return {
       bequests,
+      isComplete: stored.unlisted.size === 0 && [...stored.groups].every(isNamed),
       removed: [...hosts.removed],
       surveyed: [...hosts.surveyed],
       folders: [...hosts.folders],

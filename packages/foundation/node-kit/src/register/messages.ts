@@ -32,6 +32,8 @@ export interface Answer {
   readonly bequests?: readonly Bequest[];
   /** The position of the next page of `bequests`. */
   readonly next?: number;
+  /** With the last page: whether the pages have named every group of the host that may list the asker. */
+  readonly isComplete?: boolean;
   /** With the last page: as in `StoredHosts`. */
   readonly removed?: readonly NodeId[];
   readonly surveyed?: readonly NodeId[];

@@ -223,6 +223,20 @@ function testShared(name: string, siteOf: (...more) => Site): void {
     t.is(await site.read("d", "tenant"), 100);
   });
 
+  test(`${name}: new groups also begin without a peer that was removed after all folders were replaced`, async (t) => {
+    const site = siteOf();
+    await site.begin("main");
+    for (const id of abc) {
+      site.restart(id, "emptied");
+      await site.open("main", [id], abc);
+      await site.world.runFor(3_000);
+    }
+    site.world.crash("c");
+    await site.call("a", "main", (main) => main.removeVoter("c"));
+    await site.begin("tenant", ["a", "b"]);
+    t.is(await site.read("b", "tenant"), 100);
+  });
+
   test(`${name}: a new host begins a group of its own without a removed peer that it has never met`, async (t) => {
     const peers = (id, all) => (id === "d" ? all : abc);
     const site = siteOf([...abc, "d"], { machines: { peers } });
