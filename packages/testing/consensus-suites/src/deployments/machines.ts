@@ -54,6 +54,7 @@ export class Machines {
     if (folder !== "kept") {
       site.note(`has ${folder} its folder`);
       site.stage.count(folder);
+      site.removedBeforeLoss = site.removed.length;
       for (const group of site.groups.values()) if (!group.isOpen) group.displaced.add(id);
       const { files, folders } = world.backUp(id);
       if (folder === "emptied") world.wipe(id);
@@ -94,6 +95,7 @@ export class Machines {
       const reason = await attempt();
       if (site.isAlarmed) throw new Alarm();
       if (!reason) return;
+      if (site.world.now > endMs - patienceMs / 3) site.answerWait(reason);
       if (site.world.now > endMs) site.violate("no progress", `${what}: ${reason}`);
       await site.sleep(200);
     }

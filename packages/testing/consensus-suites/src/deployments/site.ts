@@ -60,6 +60,10 @@ export class Site {
   /** Whether a member may apply the next command for the first time in the second release, also when it catches up. */
   mayMeetSecondRelease = false;
   nextCommand: "unused" | "perhaps used" | "used" = "unused";
+  /** How many machines had been removed for good when a folder was last emptied or moved. */
+  removedBeforeLoss = 0;
+  /** How many of the removed machines the operator has taken out of the peers. */
+  #unlisted = 0;
   readonly #deployed: Deployed;
   readonly #stoppedAt = new Map<NodeId, number>();
   readonly #releases = new Map<NodeId, Release>();
@@ -80,7 +84,20 @@ export class Site {
   /** The option `peers` of all hosts. */
   get peers(): readonly NodeId[] {
     const { hasGuest, keepsPeers } = this.settings;
-    return [...this.members, ...(hasGuest ? [guest] : []), ...(keepsPeers ? this.removed : [])];
+    const kept = keepsPeers ? this.removed.slice(this.#unlisted) : [];
+    return [...this.members, ...(hasGuest ? [guest] : []), ...kept];
+  }
+
+  /** Follows the advice of a group that waits for a removed peer, if a lost folder may have shared a group with that peer. */
+  answerWait(reason: unknown): void {
+    const awaited = /waits until all peers have answered\. There is no answer from ([^:]+):/.exec(
+      String(reason),
+    );
+    const excused = this.removed.slice(this.#unlisted, this.removedBeforeLoss);
+    if (!awaited?.[1]?.split(", ").some((id) => excused.includes(id))) return;
+    this.#unlisted = this.removedBeforeLoss;
+    this.note(`takes ${excused} out of the peers`);
+    this.stage.except("removed-peer-waits");
   }
 
   get openGroups(): Group[] {
