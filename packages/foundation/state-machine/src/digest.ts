@@ -34,6 +34,8 @@ export interface PartOrigin {
   readonly parent: number | undefined;
   /** Whether the part is a field that the last restore has added, and that no longer has its initial value. */
   readonly isWritten: boolean;
+  /** Whether the part is a field that only another release has. */
+  readonly isForeign: boolean;
 }
 
 export interface DigestRequest {
@@ -61,6 +63,8 @@ export function differingParts(
   // One release may compute properties that the other lacks, but if each state has some that the other lacks, they are data.
   const lacksData = hasSameParts && other.parts.some(({ path, isField }) => !isField && !here.has(path));
   return own.parts.filter(({ path, isField, hasFields, hashes, origin }) => {
+    // After a rollback, no answer depends on what the later release has written into its own fields.
+    if (origin?.isForeign) return false;
     const theirs = there.get(path);
     if (theirs === undefined) {
       // Only new commands may write a new field, and a release without the field cannot have applied any.

@@ -33,6 +33,7 @@ interface Place extends FieldOrigins {
   readonly keys: readonly string[];
   readonly isField: boolean;
   readonly isAdded: boolean;
+  readonly isForeign: boolean;
   readonly ancestors: readonly unknown[];
 }
 
@@ -48,7 +49,16 @@ export function* digestOf(
   like: DigestRequest["like"],
 ): Generator<void, StateDigest> {
   const places: Place[] = [
-    { ...root, path: 0, parent: undefined, keys: [], isField: true, isAdded: false, ancestors: [] },
+    {
+      ...root,
+      path: 0,
+      parent: undefined,
+      keys: [],
+      isField: true,
+      isAdded: false,
+      isForeign: false,
+      ancestors: [],
+    },
   ];
   const parts: DigestPart[] = [];
   let [splits, unlisted] = [0, 0];
@@ -61,7 +71,7 @@ export function* digestOf(
     const keys = isSplit && isPlain(value) ? listedKeys(value, budget) : undefined;
     const hashes: number[] = [];
     const isWritten = place.isAdded && !(yield* isInitial(place, sample, budget));
-    const origin = { name: nameOf(place.keys, userField), parent, isWritten };
+    const origin = { name: nameOf(place.keys, userField), parent, isWritten, isForeign: place.isForeign };
     parts.push({ path, isField, hasFields: own.size + foreign.size > 0, hashes, origin });
     if (keys && (like || keys.filter((key) => foreign.get(key)?.size !== 0).length <= keysMax)) {
       splits++;
@@ -85,7 +95,10 @@ function nameOf(keys: readonly string[], userField: string | undefined): readonl
   return keys[0] === userField ? keys.slice(1) : keys[0]!;
 }
 
-function below({ value, initial, path, keys, ancestors, own, foreign, added }: Place, key: string): Place {
+function below(
+  { value, initial, path, keys, ancestors, own, foreign, added, isForeign }: Place,
+  key: string,
+): Place {
   return {
     value: (value as Record<string, unknown>)[key],
     initial: isPlain(initial) ? initial[key] : undefined,
@@ -94,6 +107,7 @@ function below({ value, initial, path, keys, ancestors, own, foreign, added }: P
     keys: [...keys, key],
     isField: own.has(key) || foreign.has(key),
     isAdded: added.get(key)?.size === 0,
+    isForeign: isForeign || foreign.get(key)?.size === 0,
     ancestors: [...ancestors, value],
     own: own.get(key) ?? noFields,
     foreign: foreign.get(key) ?? noFields,

@@ -106,6 +106,19 @@ export function testDigests(name, create) {
     },
   );
 
+  scene(
+    "a rollback heals a member whose snapshot has a field that an old command has counted in",
+    async (t) => {
+      const { replace, restart, deposit, call, balances } = banks(create, abc);
+      await deposit();
+      await replace("a", { fields: { deposits: 0 }, extra: (_, state) => 0 * state.deposits++ });
+      await call("a", (member) => member.takeSnapshot());
+      await deposit("a");
+      await restart("a", { fields: {}, extra: () => 0 });
+      t.deepEqual(await balances(), [200, 200, 200]);
+    },
+  );
+
   scene("an empty member applies no old command, also if the leader has an older snapshot", async (t) => {
     const { replace, deposit, call, balances } = banks(create, abc);
     await deposit();
