@@ -17,7 +17,7 @@ export interface InheritanceParts {
 
 /**
  * Only an open group catches up. So each process asks the other hosts once for the groups that list its id, and keeps their names.
- * It passes them on too, so that a closed group is still known when all its folders have been replaced.
+ * A member passes them on too, so that a closed group is still known when all its folders have been replaced.
  */
 export class Inheritance {
   readonly #parts: InheritanceParts;
@@ -78,8 +78,9 @@ export class Inheritance {
   #isNews({ name, history }: Bequest): boolean {
     const { stored } = this.#parts;
     const known = stored.histories.inherited.get(name)?.history;
-    if (known) return known.id === history.id && known.membersIndex < history.membersIndex;
-    return !stored.hasData(name) && !stored.hasDestroyed(hashOf(name));
+    if (known === undefined) return !stored.hasData(name) && !stored.hasDestroyed(hashOf(name));
+    // A history without an id may count past members as members.
+    return known.id === history.id ? known.membersIndex < history.membersIndex : known.id === undefined;
   }
 
   /** On a copy, each group with other members must catch up. */
@@ -125,7 +126,8 @@ export class Inheritance {
 
   /** What this folder can tell about a group, if that lists the heir. */
   bequestOf(name: string, heir: NodeId): Bequest | undefined {
-    const { groups, histories } = this.#parts.stored;
+    const { id, stored } = this.#parts;
+    const { groups, histories } = stored;
     const ids = groups.get(name) ?? [];
     // A group that was last opened by 2.0 has only ids. A synod has no leader, so it cannot catch up.
     const history = histories.own.get(name) ?? {
@@ -134,7 +136,9 @@ export class Inheritance {
       recoveredIn: 0,
       hasBegun: true,
     };
-    const bequest = histories.inherited.get(name) ?? { name, ids, history };
+    // No `destroy` reaches a former member, so it would pass the name on for ever. It answers only for data that it has.
+    const inherited = histories.inherited.get(name);
+    const bequest = inherited?.history.members.includes(id) ? inherited : { name, ids, history };
     return bequest.history.hasBegun && bequest.ids.includes(heir) && !name.startsWith("synod/")
       ? bequest
       : undefined;

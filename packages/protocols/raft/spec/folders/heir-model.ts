@@ -20,6 +20,7 @@ export interface HeirScene {
 export type HeirPlanted =
   | "a new folder inherits nothing"
   | "an heir passes nothing on"
+  | "a former member passes the name on"
   | "a record excludes no names from a skip"
   | "only a member is held up by its inheritance"
   | "every removed peer is skipped"
@@ -79,6 +80,8 @@ export class HeirModel implements Model {
       if (this.#scene.hasRemovedPeer) offer(`${host.name} writes a record`, () => this.#survey(host));
       if (isCalm || !this.#scene.isOrderly) this.#offerChanges(host, offer);
     }
+    if (isCalm && this.#scene.isOrderly && this.#hosts.some(({ hasData }) => hasData))
+      offer("all members destroy the group", () => this.#destroy());
     for (const founder of this.#voters)
       if (this.#mayBegin(founder)) offer(`${founder.name} begins the group`, () => this.#begin());
   }
@@ -97,9 +100,22 @@ export class HeirModel implements Model {
     // No group can list an id that has had no earlier folder, unless this folder took part.
     if (!host.isSecond || this.#is("a second folder takes over what a host has heard"))
       host.informed |= other.informed;
-    const passesOn = other.hasData || !this.#is("an heir passes nothing on");
-    if (host.ids || !(other.ids & host.bit) || !passesOn || this.#is("a new folder inherits nothing")) return;
+    if (host.ids || !this.#passesOn(other, host) || this.#is("a new folder inherits nothing")) return;
+    if (!this.#run.hasBegun) throw new Violation("a destroyed group is inherited");
     [host.members, host.ids] = [other.members, other.ids];
+  }
+
+  #passesOn({ hasData, members, ids, bit }: Host, heir: Host): boolean {
+    if (!(ids & heir.bit)) return false;
+    if (hasData || this.#is("a former member passes the name on")) return true;
+    return (members & bit) > 0 && !this.#is("an heir passes nothing on");
+  }
+
+  #destroy(): void {
+    const { members } = this.#hosts.find(({ hasData }) => hasData)!;
+    for (const host of this.#hosts)
+      if (members & host.bit) Object.assign(host, { hasData: 0, members: 0, ids: 0 });
+    this.#run.hasBegun = 0;
   }
 
   /** record-model.ts shows that the two rounds of a survey act as one step. */
@@ -148,7 +164,7 @@ export class HeirModel implements Model {
 
   /** A peer that has only inherited the name passes it on with its consent. */
   #consents(peer: Host, founder: Host): boolean {
-    return peer.hasData ? !(peer.ids & founder.bit) : !(peer.ids & founder.bit && this.#listsVoter(peer));
+    return !this.#passesOn(peer, founder) || (!peer.hasData && !this.#listsVoter(peer));
   }
 
   #listsVoter({ members }: Host): boolean {

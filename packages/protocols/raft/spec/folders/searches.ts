@@ -159,6 +159,7 @@ const plantedRecordScenes: Record<RecordPlanted, Partial<RecordScene>> = {
 const plantedHeirScenes: Record<HeirPlanted, Partial<HeirScene>> = {
   "a new folder inherits nothing": { isOrderly: true },
   "an heir passes nothing on": { isOrderly: true, faults: 5 },
+  "a former member passes the name on": { isOrderly: true, changes: 1 },
   "a record excludes no names from a skip": removedPeer,
   "only a member is held up by its inheritance": { isOrderly: true, voters: 2, changes: 2 },
   "every removed peer is skipped": removedPeer,

@@ -195,6 +195,24 @@ function testShared(name: string, siteOf: (...more) => Site): void {
       }
     });
 
+  test(`${name}: a former member does not hand on a group that its members have destroyed`, async (t) => {
+    const site = siteOf();
+    const pair = ["a", "b"];
+    await site.begin("tenant");
+    await site.call("a", "tenant", (tenant) => tenant.removeVoter("c"));
+    await site.world.runFor(1_000);
+    const replace = async (id) => {
+      site.restart(id, "emptied");
+      await site.world.runFor(1_000);
+    };
+    await replace("c");
+    await site.on(pair, (node) => node.destroy("tenant"));
+    for (const id of pair) await replace(id);
+    t.deepEqual(await site.on(abc, ({ groups }) => groups.stored), [[], [], []]);
+    await site.open("tenant", pair);
+    t.is(await site.read("a", "tenant"), 0);
+  });
+
   test(`${name}: a reset empties a learner too, and may change the voters`, async (t) => {
     const site = siteOf();
     await site.begin("room", ["a", "b"]);

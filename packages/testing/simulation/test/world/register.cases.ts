@@ -434,3 +434,22 @@ test("adopt: the host is an adopted copy until its disk is restored or wiped, an
   restart(world, "n1", () => world.restore("n1", copy));
   t.deepEqual(state(), [6, false]);
 });
+
+const missingOn = (world, id) => on(world, id, ({ register }) => register.missing("raft-groups"));
+
+/** Opens an empty shared journal, and lets the others answer. */
+async function inherit(world, id) {
+  await on(world, id, ({ register }) => register.list("raft-groups", []));
+  await world.runFor(1_000);
+  return missingOn(world, id);
+}
+
+test("register: an inherited history without an id gives way to one that knows the members", async (t) => {
+  const world = worldOf();
+  const entry = await enter(world, "n1", "raft-groups/old");
+  t.deepEqual(await inherit(world, "n3"), ["old"]);
+  const history = { id: 7, members: ["n1", "n2"], membersIndex: 5, recoveredIn: 0, hasBegun: true };
+  await on(world, "n1", () => entry.noteHistory(history, "current"));
+  restart(world, "n3");
+  t.deepEqual(await inherit(world, "n3"), []);
+});

@@ -28,7 +28,7 @@ export function obstacleOf(s: ReplicationState): string | undefined {
     return `${s.id} has destroyed this group, but ${names([...s.rollCalls.undestroyed])} still has it. To begin again, destroy it there too. To keep it, remove ${s.id} and add it again, or call destroy with rejoins: true on ${s.id}, and open the group.`;
   const isObjected = Boolean(s.options.founding?.awaitedPeers?.()?.objecting.length);
   if (withData.length === 0 && !isObjected && isHeir(s, promisedCharter(s)))
-    return `The group has run before, with ${names(s.options.founding!.inherited!()!.members)}, but no folder that answers has its data. Open it on those nodes, or bring one of their earlier folders back. To accept the loss and begin again, destroy the group on all of them.`;
+    return `The group has run before, with ${names(s.options.founding!.inherited!()!.members)}, but no folder that answers has its data. Open it on those nodes, or bring one of their earlier folders back. To accept the loss and begin again, destroy the group on ${s.id} and on all of them.`;
   if (wantsToStandIn(s) && s.rollCalls.peers === "asked")
     return peers(s, `The folder of ${s.id} is a copy, and the group may have got a third voter since.`);
   const isNew = s.log.lastIndex === 0 && withData.length === 0;
