@@ -30,6 +30,13 @@ export class Allowance {
     return this.#balance;
   }
 
+  /** Spends the amount, and returns how long the work must wait for those that have reserved before. */
+  reserve(amount: number): number {
+    const waitMs = Math.max(0, -this.balance() / this.#rate.perMs);
+    this.spend(amount);
+    return waitMs;
+  }
+
   spend(amount: number): void {
     this.#balance -= amount;
   }

@@ -329,9 +329,8 @@ export class SnapshotPolicy {
     this.#afterQuiet(quietMs, () => {
       if (seen !== this.#lastCommand || !this.#takesEarly) return this.#takeWhenQuiet();
       const allowance = allowanceOf(this.#opened.host, quietRate);
-      const debtMs = Math.max(0, -allowance.balance() / quietRate.perMs);
-      allowance.spend(Math.max(quietBytesMin, this.#stateBytes));
-      this.#afterQuiet(debtMs, () => this.#takesEarly && this.hurry(this.#lastCommand));
+      const waitMs = allowance.reserve(Math.max(quietBytesMin, this.#stateBytes));
+      this.#afterQuiet(waitMs, () => this.#takesEarly && this.hurry(this.#lastCommand));
     });
   }
 

@@ -113,6 +113,20 @@ export function testChangingQueries(name, create) {
       t.deepEqual(await board.latest(), Array(3).fill([30, 30]));
     });
 
+  test(`${name}: members that have undone a query's change do not take a damaged member's state [slow]`, async (t) => {
+    let damaged = "";
+    const board = group(create, abc, ({ id }) => stateMachine(boardOf(40_000, () => Number(id === damaged))));
+    await board.propose("a", { fill: true });
+    for (let score = 1; score <= 40; score++) {
+      await board.propose("a", { score });
+      if (score === 2) for (const id of ["a", "c"]) await board.read(id, "top");
+      if (score === 20) damaged = "b";
+      await board.world.runFor(200);
+    }
+    const restores = abc.map((id) => board.world.node(id).metrics().restored_total);
+    t.true(restores[0] === 1 && restores[1] > 0 && restores[2] === 1, `${restores}`);
+  });
+
   test(`${name}: an apply that reads the clock is not blamed on queries, and no state is replaced [slow]`, async (t) => {
     const board = group(create, abc, ({ clock }) => stateMachine(boardOf(40_000, () => clock.now())));
     await board.propose("a", { fill: true });

@@ -184,6 +184,11 @@ export class QueryWatch<Query, Answer> {
     if (changes.some(({ isUndone }) => !isUndone) || (news.length > 0 && !this.isClean)) this.#spoil();
   }
 
+  /** Whether a query was seen to change this field. */
+  hasChanged(field: string | undefined): boolean {
+    return this.#guarded.has(field) || this.#guarded.has(undefined);
+  }
+
   #depthOf(field: string | undefined): number {
     return Math.max(this.#guarded.get(field) ?? -1, this.#guarded.get(undefined) ?? -1);
   }

@@ -21,6 +21,9 @@ export interface Verdict {
 /** Whether a digest would show any difference. */
 export const isComplete = ({ isWhole, skipsObjects }: Digest): boolean => isWhole && !skipsObjects;
 
+/** Whether its member will not blame a difference on a query. */
+const isSure = ({ followsQuery, yields }: Digest): boolean => !followsQuery && !yields;
+
 const keptMax = 8;
 
 /** The latest digests of each member, including this one. */
@@ -37,7 +40,8 @@ export class Comparison {
     const known = this.find(member, digest);
     const others = (this.#latest.get(member) ?? []).filter((one) => one !== known);
     this.#latest.set(member, [digest, ...others].sort((a, b) => b.index - a.index).slice(0, keptMax));
-    return known === undefined || known.followsQuery !== digest.followsQuery || !digestsAgree(known, digest);
+    if (known === undefined || known.followsQuery !== digest.followsQuery) return true;
+    return isSure(known) !== isSure(digest) || !digestsAgree(known, digest);
   }
 
   /** A member's digests, the latest first. */
@@ -61,7 +65,7 @@ export class Comparison {
       const digest = id === this.#id ? undefined : this.find(id, own);
       if (digest) reports.set(id, digest);
     }
-    const counting = [...reports.values()].filter((one) => one === own || !(one.followsQuery || one.yields));
+    const counting = [...reports.values()].filter((one) => one === own || isSure(one));
     const unsure = [...reports.keys()].filter(
       (id) => !counting.some((one) => digestsAgree(one, reports.get(id)!)),
     );

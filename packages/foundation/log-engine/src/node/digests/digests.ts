@@ -83,7 +83,7 @@ export class Digests {
     // `beginFrom` has begun this group.
     if (durable.recovered.state === null && durable.recovered.snapshot.index > 0) stored.enforce();
     this.#hashing = new Hashing({
-      clock: host.clock,
+      host,
       applier,
       replica,
       initialFields: machineFields?.fieldHashes?.().initialFields,
@@ -177,13 +177,25 @@ export class Digests {
   #noteUnchecked(): void {
     if (this.#hasUncheckedQuery || !this.#suspectsQueries) return;
     this.#hasUncheckedQuery = true;
-    this.changed();
+    this.#hashing.again();
   }
 
   #blameQueries(changed: readonly DigestPart[]): void {
-    const names = changed.map(({ origin }) => origin!.name);
-    const fields = names.flatMap((name) => (typeof name === "string" ? [] : [name[0]]));
-    this.queries!.found(fields.length > 0 ? fields : [undefined]);
+    this.queries!.found(changed.map(fieldOf));
+  }
+
+  #isChangedByQuery(part: DigestPart): boolean {
+    return this.queries?.hasChanged(fieldOf(part)) === true;
+  }
+
+  /** A replay cannot show a query's change that this member's snapshot has stored. But the other member may have seen that query. */
+  #blamesQueryOf(theirs: Digest, differing: readonly DigestPart[]): boolean {
+    const isNews = (part: DigestPart): boolean =>
+      !this.#isChangedByQuery(part) &&
+      theirs.parts.some((one) => one.path === part.path && one.isChangedByQuery);
+    if (!this.#suspectsQueries || !differing.every(isNews)) return false;
+    this.#blameQueries(differing);
+    return true;
   }
 
   /** Lets the digests count that queries were suspected to have changed. */
@@ -222,7 +234,10 @@ export class Digests {
   }
 
   #made(made: Digest): void {
-    const own = { ...made, yields: this.#rebuiltFor === "query" };
+    const parts = made.parts.map((part) =>
+      this.#isChangedByQuery(part) ? { ...part, isChangedByQuery: true } : part,
+    );
+    const own = { ...made, parts, yields: this.#rebuiltFor === "query" };
     const before = this.#comparison.find(this.#opened.host.id, own);
     if (own.isWhole) this.#hasUncheckedQuery = false;
     // No command lies between these two digests.
@@ -337,28 +352,39 @@ export class Digests {
   }
 
   /**
-   * This member's snapshot may contain a query's change, so any other voter's state is at least as good. If the others say the same
-   * of theirs, the lowest id prevails. Returns whether that settles the verdict.
+   * This member's snapshot may contain a query's change. So if another voter's state differs only in fields that queries have
+   * changed, it is at least as good. If the others say the same of theirs, the lowest id prevails. Returns whether that settles
+   * the verdict.
    */
-  #yieldTo(own: Digest, { differing, unsure, majority }: Verdict, voters: readonly NodeId[]): boolean {
+  #yieldTo(own: Digest, { type, differing, unsure, majority }: Verdict, voters: readonly NodeId[]): boolean {
     const reportOf = (id: NodeId): Digest => this.#comparison.find(id, own)!;
-    const earlier = unsure.filter((id) => id < this.#opened.host.id && !reportOf(id).followsQuery).sort();
-    const source = [...(majority ?? []), ...differing, ...earlier].find(
-      (id) => voters.includes(id) && reportOf(id).release === own.release,
+    const isByQuery = (id: NodeId): boolean =>
+      reportOf(id).release === own.release &&
+      differingParts(own, reportOf(id)).every((part) => this.#isChangedByQuery(part));
+    const rivals = [...differing, ...unsure].filter(
+      (id) => voters.includes(id) && !reportOf(id).followsQuery,
     );
-    if (source === undefined) return false;
-    if (this.#admitsRepair()) this.#take(own, [source]);
-    else {
-      this.#rebuiltFor = "difference";
+    if (type === "right" || !rivals.every(isByQuery) || !this.#admitsRepair()) {
+      if (type !== "right") this.#rebuiltFor = "difference";
       this.#report({ ...own, yields: false });
+      return true;
     }
-    return true;
+    // A missing report may give this state the majority.
+    const mayGainMajority = voters.some((id) => !this.#comparison.find(id, own)) && !this.doubt.isRefusing;
+    const earlier = unsure.filter((id) => id < this.#opened.host.id).sort();
+    const source = [...(majority ?? (mayGainMajority ? [] : differing)), ...earlier].find((id) =>
+      rivals.includes(id),
+    );
+    if (source !== undefined) this.#take(own, [source]);
+    return source !== undefined;
   }
 
   /** Called if a voter has another state, and this member's has no majority. */
   #resolve(own: Digest, verdict: Verdict): void {
     const { majority, differing } = verdict;
     const theirs = this.#comparison.find((majority ?? differing)[0]!, own)!;
+    const changed = differingParts(own, theirs);
+    if (this.#blamesQueryOf(theirs, changed)) return;
     const mayBeNew = this.#parts.mayMeetNewCommands();
     const hasOwnResults = mayBeNew && this.#lastOwnCommand > this.#rightAt;
     const isOtherRelease = theirs.release !== own.release;
@@ -378,7 +404,7 @@ export class Digests {
       return;
     }
     this.doubt.raise(own, verdict, {
-      fields: namesOf(differingParts(own, theirs)),
+      fields: namesOf(changed),
       hasOwnResults,
       hindrance,
     });
@@ -423,3 +449,7 @@ export class Digests {
 
 const differenceText = ({ index }: Digest, from: readonly NodeId[]): string =>
   `After entry ${index}, the state differs from that of ${from.join(", ")}. ${causes}`;
+
+/** The field of the user's state that contains this part. `undefined` stands for the whole state. */
+const fieldOf = ({ origin }: DigestPart): string | undefined =>
+  typeof origin?.name === "object" ? origin.name[0] : undefined;

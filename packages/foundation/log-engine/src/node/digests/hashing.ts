@@ -1,4 +1,5 @@
-import type { Cancel, Clock } from "@coterie/ports";
+import type { Host } from "@coterie/node-kit";
+import type { Cancel } from "@coterie/ports";
 import type { Replica } from "@coterie/state-machine";
 import {
   type DigestRequest,
@@ -6,12 +7,13 @@ import {
   type StateDigest,
   textHash,
 } from "@coterie/state-machine/internal";
+import { allowanceOf, type Rate } from "../../allowance.ts";
 import { type Position, positionOf } from "../../core/log.ts";
 import type { Digest } from "../../gen/log.ts";
 import type { Applier } from "../applying/applier.ts";
 
 export interface HashingParts {
-  readonly clock: Clock;
+  readonly host: Pick<Host, "clock" | "random">;
   readonly applier: Pick<Applier, "position" | "isIdle" | "isRestoring">;
   readonly replica: Pick<Replica<never, unknown, never, unknown>, "digest" | "defaultDigest" | "version">;
   /** A hash of the names in the `initial` of a `stateMachine()`. */
@@ -30,6 +32,8 @@ const quietMs = 1_000;
 /** Each step, of about a millisecond, postpones the next hash of the whole state by this much. */
 const restMsPerStep = 200;
 const closingStepsMax = 50;
+/** The steps that all groups of a host may spend on hashing states again that only queries have touched. */
+const againRate: Rate = { perMs: 0.002, savingsMax: 200 };
 
 /** Decides when a member computes the digest of its state. */
 export class Hashing {
@@ -38,6 +42,9 @@ export class Hashing {
   #sampledAt = Number.NEGATIVE_INFINITY;
   #restsUntil = Number.NEGATIVE_INFINITY;
   #cancel: Cancel | undefined;
+  #cancelAgain: Cancel | undefined;
+  /** The steps of the last hash of the whole state. */
+  #wholeSteps = 1;
   #isHalfDone = false;
   #isStopped = false;
 
@@ -75,7 +82,7 @@ export class Hashing {
     const period = Math.floor(time / sampleMs);
     if (period === this.#period) return;
     this.#period = period;
-    const now = this.#parts.clock.now();
+    const now = this.#parts.host.clock.now();
     // Log time passes quickly while a member catches up.
     if (now - this.#sampledAt < sampleMs / 4) return;
     this.#sampledAt = now;
@@ -103,8 +110,20 @@ export class Hashing {
   /** Hashes the whole state once it is quiet. Called after each slice and each restore. */
   soon(): void {
     if (this.#cancel || this.#isStopped) return;
-    const { clock, applier } = this.#parts;
-    this.#hashAt(Math.max(clock.now() + quietMs, this.#restsUntil), applier.position, this.steps({}));
+    const { host, applier } = this.#parts;
+    this.#hashAt(Math.max(host.clock.now() + quietMs, this.#restsUntil), applier.position, this.steps({}));
+  }
+
+  /** Like `soon`, but for a state that should not have changed. That can wait until the host has time for it. */
+  again(): void {
+    if (this.#cancelAgain || this.#isStopped || (this.#cancel && !this.#isHalfDone)) return;
+    const { host } = this.#parts;
+    const { clock } = host;
+    const allowance = allowanceOf(host, againRate);
+    this.#cancelAgain = clock.wake(clock.now() + allowance.reserve(this.#wholeSteps), () => {
+      this.#cancelAgain = undefined;
+      this.soon();
+    });
   }
 
   /** Called when the state has changed without a command, so that the steps so far are useless. */
@@ -115,16 +134,18 @@ export class Hashing {
     this.soon();
   }
 
-  #hashAt(at: number, position: Position, steps: Iterator<void, Digest | undefined>): void {
-    const { clock, applier, isWanted } = this.#parts;
+  #hashAt(at: number, position: Position, steps: Iterator<void, Digest | undefined>, count = 1): void {
+    const { applier, isWanted } = this.#parts;
+    const { clock } = this.#parts.host;
     this.#cancel = clock.wake(at, () => {
       [this.#cancel, this.#isHalfDone] = [undefined, false];
       if (!applier.isIdle || applier.isRestoring) return;
       if (applier.position !== position) return this.soon();
       if (position.index === 0 || !isWanted()) return;
       this.#restsUntil = Math.max(this.#restsUntil, clock.now()) + restMsPerStep;
+      this.#wholeSteps = count;
       if (this.#step(steps)) return;
-      this.#hashAt(clock.now() + 1, position, steps);
+      this.#hashAt(clock.now() + 1, position, steps, count + 1);
       this.#isHalfDone = true;
     });
   }
@@ -138,6 +159,7 @@ export class Hashing {
 
   stop(): void {
     this.#isStopped = true;
+    this.#cancelAgain?.();
     this.#cancel?.();
   }
 }
