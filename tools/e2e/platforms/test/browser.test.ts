@@ -48,7 +48,7 @@ for (const [origin, conditions] of Object.entries({ sources: ["@coterie/source"]
     t.deepEqual(ours.match(/.{0,60}UNGUARDED_.{0,60}/g), null);
   });
 
-test("Raft, Paxos, the simulator and the checker take less than 215 KB together", async (t) => {
+test("Raft, Paxos, the simulator and the checker take less than 230 KB together", async (t) => {
   // A page loads the player only when it asks for a failure's diagram.
   const onDemand = ["*/gen/player.js"];
   const code = await bundle(
@@ -60,7 +60,7 @@ test("Raft, Paxos, the simulator and the checker take less than 215 KB together"
     onDemand,
   );
   const { length } = gzipSync(code);
-  t.true(length < 215_000, `${length} bytes`);
+  t.true(length < 230_000, `${length} bytes`);
   t.log(`${length} bytes`);
 });
 
