@@ -3,9 +3,9 @@ import type { Host, Random } from "@coterie/node-kit";
 import type { NodeId } from "@coterie/ports";
 import type { ConsensusGroups, ConsensusGroupsOptions } from "@coterie/replication/internal";
 import { type Invariant, type RegisterCall, registers, type Suite } from "@coterie/simulation";
+import { compactRegister, watchCompactions } from "../test/support/register-compaction.ts";
 import type { RegistersMember as Member } from "./calls.ts";
 import { leaderInvariants } from "./invariants.ts";
-import { compactRegister, watchCompactions } from "./operations/register-compaction.ts";
 import type { Inspectable } from "./watch.ts";
 
 /** The function under test: `createRaftGroups` or `createPaxosGroups`. */

@@ -1,8 +1,10 @@
 // What later releases run next to the accounts. Each addition stores a list of texts.
 import type { NodeId } from "@coterie/host";
-import type { Part, Shards } from "@coterie/stack";
+import type { Part, Shards, ShardsOptions } from "@coterie/stack";
 import { stateMachine } from "@coterie/state-machine";
-import type { Logs } from "./cluster.ts";
+import type { Answer, Command, Event, Query, Result } from "./accounts.ts";
+
+export type Logs = Awaited<ReturnType<ShardsOptions<Command, Result, Query, Answer, Event>["log"]>>;
 
 /** A `service` and a `group` have parts of their own. A `participant` is a service that joins the bank's transactions. */
 export type Addition = "service" | "group" | "participant";

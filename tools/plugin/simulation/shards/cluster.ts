@@ -5,7 +5,7 @@ import { type Host, type NodeId, sleep, withHost } from "@coterie/host";
 import type { Leadership, LeaderWork } from "@coterie/log-engine";
 import type * as Raft from "@coterie/raft";
 import { type Settings, type Stage, simulatedAddress } from "@coterie/simulation";
-import { createStack, type Part, type Shards, type ShardsOptions, type Stack } from "@coterie/stack";
+import { createStack, type Part, type Shards, type Stack } from "@coterie/stack";
 import { createRpc } from "@coterie/transport";
 import {
   type Answer,
@@ -17,7 +17,7 @@ import {
   type Query,
   type Result,
 } from "./accounts.ts";
-import { type Addition, type Openers, openAddition } from "./additions.ts";
+import { type Addition, type Logs, type Openers, openAddition } from "./additions.ts";
 import { serveOutside } from "./gateway.ts";
 import { ShardRecord } from "./shard-record.ts";
 
@@ -29,7 +29,6 @@ export interface Protocol extends Pick<typeof Raft, "readLog"> {
   readonly recoverQuorum: (...all: Parameters<typeof Raft.recoverQuorum>) => Promise<unknown>;
 }
 
-export type Logs = Awaited<ReturnType<ShardsOptions<Command, Result, Query, Answer, Event>["log"]>>;
 type Log = Awaited<ReturnType<Logs["open"]>>;
 
 /** What a restart may change. */

@@ -2,7 +2,12 @@
 import type { Host, NodeId } from "@coterie/host";
 import { serveClients } from "@coterie/service-kit/clients";
 import { connectSimulated, simulatedListener } from "@coterie/service-kit/simulation";
-import type { Bank } from "./cluster.ts";
+import type { Shards } from "@coterie/stack";
+import type { Answer, Command, Event, Query, Result } from "./accounts.ts";
+
+interface Bank {
+  readonly ledger: Shards<Command, Result, Query, Answer, Event>;
+}
 
 const token = "the-secret-of-the-client";
 

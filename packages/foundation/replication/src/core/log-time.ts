@@ -1,5 +1,4 @@
 import type { Position } from "@coterie/log-engine";
-import type { HostContact } from "@coterie/log-engine/internal";
 import type { NodeId } from "@coterie/ports";
 import type { IdleTime } from "../gen/leader.ts";
 import { reachedByFolders } from "./folders/counting.ts";
@@ -18,13 +17,6 @@ import type { ReplicationState } from "./replication-state.ts";
 //
 // No member measures with its own clock what another one has led. So neither delays, nor pauses, nor a follower's fast clock can
 // add time. What a member knows is tied to the last entry, and so a lease that an entry has renewed only loses later time.
-
-/** A quiet follower's start of counting: log time had reached `time` when the clock of the leader's host showed `sentAt`. */
-export interface RestingSince {
-  readonly contact: HostContact;
-  readonly sentAt: number;
-  readonly time: number;
-}
 
 /** On a leader: the log time at a time of its clock. */
 export function logTimeAt(s: ReplicationState, at: number): number {

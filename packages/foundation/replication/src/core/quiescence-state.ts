@@ -1,7 +1,6 @@
 import type { Members } from "@coterie/log-engine";
 import type { HostContact } from "@coterie/log-engine/internal";
 import type { NodeId } from "@coterie/ports";
-import type { RestingSince } from "./log-time.ts";
 
 /** A member's state for quiescence (quiescence.ts), in addition to the state in figure 2. */
 export class Quiescence {
@@ -79,4 +78,11 @@ export function hash(text: string): number {
   sum = Math.imul(sum ^ (sum >>> 16), 0x85ebca6b);
   sum = Math.imul(sum ^ (sum >>> 13), 0xc2b2ae35);
   return (sum ^ (sum >>> 16)) >>> 0;
+}
+
+/** A quiet follower's start of counting: log time had reached `time` when the clock of the leader's host showed `sentAt`. */
+export interface RestingSince {
+  readonly contact: HostContact;
+  readonly sentAt: number;
+  readonly time: number;
 }

@@ -35,8 +35,7 @@ import {
 } from "../gen/leader.ts";
 import { groupIdIn } from "../legacy/birth.ts";
 import { withoutRecovery } from "./fingerprint.ts";
-import { isJustRecovered, openFolder, plainFolder, RollCalls } from "./folders/folder-state.ts";
-import type { StandIn } from "./folders/stand-in.ts";
+import { isJustRecovered, openFolder, plainFolder, RollCalls, type StandIn } from "./folders/folder-state.ts";
 import type { GroupHistory, HistoryStage, LeaderOptions } from "./leader-options.ts";
 import { Proposals } from "./proposals/pending-proposals.ts";
 import { Quiescence } from "./quiescence-state.ts";

@@ -4,8 +4,8 @@
 import type { Random } from "@coterie/node-kit";
 import type { NodeId } from "@coterie/ports";
 import { type CrashKind, type Pair, pick, shuffle } from "@coterie/simulation";
+import { compactRegister } from "../../test/support/register-compaction.ts";
 import type { Group } from "./group.ts";
-import { compactRegister } from "./register-compaction.ts";
 import type { Site } from "./site.ts";
 
 /** Something that happens to a group. It does nothing if the group's state does not allow it. */

@@ -8,8 +8,8 @@ import type {
   QuorumRecovery,
 } from "@coterie/replication/internal";
 import { type Operation, pick, type Settings, type Stage, type World } from "@coterie/simulation";
+import { watchCompactions } from "../../test/support/register-compaction.ts";
 import { type Copy, type Folder, type Founding, Group, isWitness, type Running } from "./group.ts";
-import { watchCompactions } from "./register-compaction.ts";
 import { rowsMachine, type Written } from "./rows.ts";
 
 export type RowsMember = ConsensusHandle<number, Written, null, readonly number[]>;

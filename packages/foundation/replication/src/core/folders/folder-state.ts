@@ -66,3 +66,10 @@ export class RollCalls {
   /** The current round of questions to the host's peers. */
   peers: "unasked" | "asked" | "agreed" = "unasked";
 }
+
+/** A copy whose peers have agreed, and the index of the members that it has asked about. */
+export interface StandIn {
+  readonly id: NodeId;
+  readonly mark: number;
+  readonly membersIndex: number;
+}

@@ -7,13 +7,6 @@ import type { ReplicationState } from "../replication-state.ts";
 //
 // Both may have missed a third voter that was added with the original's vote. So the copy first asks its host's peers.
 
-/** A copy whose peers have agreed, and the index of the members that it has asked about. */
-export interface StandIn {
-  readonly id: NodeId;
-  readonly mark: number;
-  readonly membersIndex: number;
-}
-
 function isPair({ voters, isJoint, isRenewing, commitQuorum = 2, weights, witness }: Members): boolean {
   const isPlain = commitQuorum === 2 && weights === undefined && witness === null;
   return voters.length === 2 && isPlain && (!isJoint || isRenewing);
