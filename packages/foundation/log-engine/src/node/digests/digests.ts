@@ -1,37 +1,30 @@
 import type { NodeId } from "@coterie/ports";
-import { type DigestPart, differingParts, digestsAgree, namesOf } from "@coterie/state-machine/internal";
+import { differingParts, digestsAgree } from "@coterie/state-machine/internal";
 import type { AnyOrderingCore } from "../../core/ordering-core.ts";
 import { type Digest, type DigestReport, type Entry, EntryKind, FirstEntry } from "../../gen/log.ts";
 import { warnOfMachine } from "../../warn.ts";
 import type { Applier } from "../applying/applier.ts";
 import { QueryWatch } from "../applying/query-watch.ts";
 import type { OpenedLog } from "../open.ts";
-import type { RepairSource } from "../repair/repair.ts";
 import { Comparison, isComplete, type Verdict } from "./comparison.ts";
-import { causes, Doubt, type Hindrance } from "./doubt.ts";
+import { causes, Doubt } from "./doubt.ts";
 import { Hashing } from "./hashing.ts";
 import { QuerySuspicion } from "./query-suspicion.ts";
+import { Remedies, type RemediesParts } from "./remedies.ts";
 import { ReplayCheck } from "./replay-check.ts";
 import { StoredDigests } from "./stored-digests.ts";
 
-export interface DigestsParts {
+export interface DigestsParts extends Pick<RemediesParts, "repair" | "mayMeetNewCommands" | "handOver"> {
   readonly core: AnyOrderingCore;
   readonly applier: Applier;
   /** All other members that have a state. */
   readonly others: () => readonly NodeId[];
   readonly send: (to: NodeId, report: DigestReport) => void;
   readonly differs: (index: number, members: readonly NodeId[]) => void;
-  readonly repair: (error: Error, source: RepairSource) => void;
-  /** Whether a release could have added a command without raising its version. */
-  readonly mayMeetNewCommands: () => boolean;
-  /** Gives the leadership to another member, if this member leads. */
-  readonly handOver: () => void;
   readonly fail: (error: Error) => void;
 }
 
-const hourMs = 3_600_000;
-/** A member that diverges more often in an hour waits, because a further repair would hardly last. */
-const repairsMax = 3;
+const warnEveryMs = 3_600_000;
 
 /**
  * Compares a member's state with the other members' states, and with its own from before a restart. "Checking the state" in
@@ -48,21 +41,13 @@ export class Digests {
   readonly #stored: StoredDigests;
   readonly #comparison: Comparison;
   readonly #suspicion: QuerySuspicion;
+  readonly #remedies: Remedies;
   readonly #isTrusting: boolean;
   readonly #hasOwnDigest: boolean;
   #lastCommand = 0;
-  /** The last command whose result this member has computed for a caller. */
-  #lastOwnCommand: number;
   /** Verdicts before this index are outdated, because the state was right there. */
   #rightAt = 0;
-  /** The last index at which this member knew of no difference, although a sample may have missed one. */
-  #unsuspectedAt: number;
-  /** Whether this process has joined a group with commands, which it may have done with a new release. */
-  #hasJoinedLate: boolean;
-  #repairedAt: readonly number[] = [];
   #warnedAt = Number.NEGATIVE_INFINITY;
-  /** Why the state was last made again from this member's own log, unless it has been right or was replaced since. */
-  #rebuiltFor: "query" | "difference" | undefined;
   /** Whether a query has run unchecked since the last hash of the whole state. */
   #hasUncheckedQuery = false;
   #isStopped = false;
@@ -77,9 +62,6 @@ export class Digests {
     this.#comparison = new Comparison(host.id);
     const stored = new StoredDigests(durable.journal, host.clock);
     this.#stored = stored;
-    this.#lastOwnCommand = stored.hasOwnResults ? stored.doubtedAt : 0;
-    this.#unsuspectedAt = stored.doubtedAt > 0 ? stored.doubtedAt - 1 : durable.recovered.snapshot.index;
-    this.#hasJoinedLate = durable.recovered.log.lastIndex > 0;
     // `beginFrom` has begun this group.
     if (durable.recovered.state === null && durable.recovered.snapshot.index > 0) stored.enforce();
     this.#hashing = new Hashing({
@@ -100,10 +82,10 @@ export class Digests {
         began: () => this.changed(),
         unchecked: () => this.#noteUnchecked(),
         changed: () => this.#hashing.restart(),
-        spoiled: () => this.#rebuild("query", "A query has changed the state."),
+        spoiled: () => this.#remedies.rebuild("query", "A query has changed the state."),
       });
     this.#suspicion = new QuerySuspicion(opened, {
-      confirmed: (changed) => this.#blameQueries(changed),
+      confirmed: (changed) => this.#remedies.blameQueries(changed),
       cleared: () => this.#reportAgain(),
     });
     this.replay = new ReplayCheck(opened, { applier, hashing: this.#hashing, stored, fail });
@@ -113,6 +95,16 @@ export class Digests {
       leader: () => core.inspection.leader,
       refuses: ({ message }) => this.#warn(message),
     });
+    this.#remedies = new Remedies(opened, {
+      ...parts,
+      comparison: this.#comparison,
+      doubt: this.doubt,
+      stored,
+      queries: this.queries,
+      appliedIndex: () => applier.position.index,
+      suspectsQueries: () => this.#suspectsQueries,
+      report: (own) => this.#report(own),
+    });
     this.changed();
   }
 
@@ -121,7 +113,7 @@ export class Digests {
     const { index, kind, data, origin } = entry;
     if (kind === EntryKind.COMMAND) {
       this.#lastCommand = index;
-      if (origin === this.#opened.host.id) this.#lastOwnCommand = index;
+      if (origin === this.#opened.host.id) this.#remedies.answered(index);
     } else if (index === 1 && kind === EntryKind.NOOP && FirstEntry.decode(data).enforcesDigests)
       this.#stored.enforce();
     if (this.#isStopped || this.replay.isPending) return;
@@ -145,14 +137,13 @@ export class Digests {
     this.#suspicion.end();
     this.#hashing.restart();
     this.doubt.replaced();
-    if (!isRebuild) [this.#lastOwnCommand, this.#rebuiltFor] = [0, undefined];
+    if (!isRebuild) this.#remedies.replaced();
     if (this.#stored.digests.length > 0) this.#stored.replace([]);
   }
 
   /** Called when the leader's snapshot replaces the state. */
   installed(index: number): void {
-    this.#hasJoinedLate ||= this.#lastCommand === 0;
-    this.#unsuspectedAt = index;
+    this.#remedies.installed(index, this.#lastCommand === 0);
     this.replay.end();
     this.forgetOwn();
   }
@@ -180,38 +171,10 @@ export class Digests {
     this.#hashing.again();
   }
 
-  #blameQueries(changed: readonly DigestPart[]): void {
-    this.queries!.found(changed.map(fieldOf));
-  }
-
-  #isChangedByQuery(part: DigestPart): boolean {
-    return this.queries?.hasChanged(fieldOf(part)) === true;
-  }
-
-  /** A replay cannot show a query's change that this member's snapshot has stored. But the other member may have seen that query. */
-  #blamesQueryOf(theirs: Digest, differing: readonly DigestPart[]): boolean {
-    const isNews = (part: DigestPart): boolean =>
-      !this.#isChangedByQuery(part) &&
-      theirs.parts.some((one) => one.path === part.path && one.isChangedByQuery);
-    if (!this.#suspectsQueries || !differing.every(isNews)) return false;
-    this.#blameQueries(differing);
-    return true;
-  }
-
   /** Lets the digests count that queries were suspected to have changed. */
   #reportAgain(): void {
     for (const own of this.#comparison.allOf(this.#opened.host.id).toReversed())
       if (own.followsQuery && !this.#parts.applier.isSuspended) this.#report({ ...own, followsQuery: false });
-  }
-
-  /** Returns false if the state cannot be made again from this member's own snapshot and log. */
-  #rebuild(reason: "query" | "difference", text: string): boolean {
-    const { replica, durable } = this.#opened;
-    const hasStart = durable.snapshots.latest !== null || this.#parts.applier.position.index > 0;
-    if (this.#isStopped || !this.#isTrusting || replica.isOnDisk || !hasStart) return false;
-    this.#rebuiltFor = reason;
-    this.#parts.repair(new Error(text), "own");
-    return true;
   }
 
   // Making and exchanging digests.
@@ -223,26 +186,17 @@ export class Digests {
 
   /** Whether a restart would apply commands again that no stored digest of the whole state covers. */
   get #isUnstored(): boolean {
-    if (!this.#isTrusting || this.#opened.replica.isOnDisk || this.#mayGoBack) return false;
+    if (!this.#isTrusting || this.#opened.replica.isOnDisk || this.#remedies.mayGoBack) return false;
     return this.#lastCommand > this.#stored.coveredIndex;
   }
 
-  /** Whether a restart with the others' release may replay to their state. No caller has seen a result that it would change. */
-  get #mayGoBack(): boolean {
-    const { majority, hindrance, hasOwnResults } = this.doubt.difference ?? {};
-    return majority !== undefined && hindrance === "code" && !hasOwnResults;
-  }
-
   #made(made: Digest): void {
-    const parts = made.parts.map((part) =>
-      this.#isChangedByQuery(part) ? { ...part, isChangedByQuery: true } : part,
-    );
-    const own = { ...made, parts, yields: this.#rebuiltFor === "query" };
+    const own = this.#remedies.marked(made);
     const before = this.#comparison.find(this.#opened.host.id, own);
     if (own.isWhole) this.#hasUncheckedQuery = false;
     // No command lies between these two digests.
     const changed = before && this.#suspectsQueries ? differingParts(own, before) : [];
-    if (changed.length > 0 && !this.#isStopped) return this.#blameQueries(changed);
+    if (changed.length > 0 && !this.#isStopped) return this.#remedies.blameQueries(changed);
     const followsQuery = own.followsQuery || (this.#isLenient && this.queries?.hasAnswered === true);
     if (this.#isUnstored) this.#stored.add({ ...own, followsQuery }, !this.#parts.applier.isIdle);
     if (this.#isStopped) return;
@@ -286,15 +240,13 @@ export class Digests {
     // Of two choices at the same time, the lower id prevails.
     if (!isChosen || (this.doubt.isChosen && id < from) || this.#parts.applier.isSuspended) return;
     const isInDoubt = verdict !== "right" && this.doubt.difference?.own !== undefined;
-    if (differs && (isInDoubt || (overrules && this.#isTrusting))) this.#repair(own, [from]);
+    if (differs && (isInDoubt || (overrules && this.#isTrusting))) this.#remedies.take(own, [from]);
   }
 
   #ask(): void {
     const { difference } = this.doubt;
     const [latest] = this.#comparison.allOf(this.#opened.host.id);
-    if (difference?.majority) this.#parts.handOver();
-    if (difference?.majority && difference.hindrance === "repairs" && this.#admitsRepair())
-      return this.#take(difference.own!, difference.majority);
+    if (this.#remedies.resume()) return;
     for (const own of new Set([difference?.own, latest])) {
       if (own === undefined) continue;
       for (const to of this.#parts.others()) this.#send(to, own, { asks: true });
@@ -321,10 +273,13 @@ export class Digests {
       this.#suspicion.raise(own, others);
       return "open";
     }
-    if (others.length > 0 && own.yields && this.#yieldTo(own, verdict, full)) return type;
+    if (others.length > 0 && own.yields && this.#remedies.yieldTo(own, verdict, full)) return type;
     if (others.length === 0 && equal.length > 0) this.#noteAgreement();
-    if (type === "right") this.#unsuspectedAt = Math.max(this.#unsuspectedAt, own.index);
-    if (type === "right" && isComplete(own)) this.#noteRight(own, verdict, full);
+    if (type === "right") {
+      const isUnanimous = full.every((id) => id === host.id || equal.includes(id));
+      this.#remedies.wasRight(own.index, isComplete(own), isUnanimous);
+      if (isComplete(own)) this.#rightAt = own.index;
+    }
     // The reports that have raised the doubt may be of states that no longer exist.
     if (type === "right" && this.doubt.settle(own)) this.#rightAt = own.index + 1;
     if (differing.length === 0) return type;
@@ -334,96 +289,14 @@ export class Digests {
       options.divergence !== "warn" && (this.#stored.isEnforced || (this.#hasOwnDigest && !!majority));
     if (type === "right" || !acts) {
       const outcome = type === "right" ? `${host.id} has the state of most voters` : "Both keep running";
-      if (host.clock.now() - this.#warnedAt >= hourMs)
+      if (host.clock.now() - this.#warnedAt >= warnEveryMs)
         this.#warn(
           `The replicas of group ${options.group} have diverged: after entry ${own.index}, the state of ${host.id} differs from that of ${differing.join(", ")}. ${outcome}. ${causes}`,
         );
     } else if (!this.#isTrusting)
       fail(new protocol.errors.DivergedError(options.group, own.index, majority!));
-    else if (differing.some((id) => full.includes(id))) this.#resolve(own, verdict);
+    else if (differing.some((id) => full.includes(id))) this.#remedies.resolve(own, verdict);
     return type;
-  }
-
-  #noteRight({ index }: Digest, { equal }: Verdict, voters: readonly NodeId[]): void {
-    this.#rightAt = index;
-    // Two states may share a query's change.
-    const isUnanimous = voters.every((id) => id === this.#opened.host.id || equal.includes(id));
-    if (isUnanimous || this.#rebuiltFor !== "query") this.#rebuiltFor = undefined;
-  }
-
-  /**
-   * This member's snapshot may contain a query's change. So if another voter's state differs only in fields that queries have
-   * changed, it is at least as good. If the others say the same of theirs, the lowest id prevails. Returns whether that settles
-   * the verdict.
-   */
-  #yieldTo(own: Digest, { type, differing, unsure, majority }: Verdict, voters: readonly NodeId[]): boolean {
-    const reportOf = (id: NodeId): Digest => this.#comparison.find(id, own)!;
-    const isByQuery = (id: NodeId): boolean =>
-      reportOf(id).release === own.release &&
-      differingParts(own, reportOf(id)).every((part) => this.#isChangedByQuery(part));
-    const rivals = [...differing, ...unsure].filter(
-      (id) => voters.includes(id) && !reportOf(id).followsQuery,
-    );
-    if (type === "right" || !rivals.every(isByQuery) || !this.#admitsRepair()) {
-      if (type !== "right") this.#rebuiltFor = "difference";
-      this.#report({ ...own, yields: false });
-      return true;
-    }
-    // A missing report may give this state the majority.
-    const mayGainMajority = voters.some((id) => !this.#comparison.find(id, own)) && !this.doubt.isRefusing;
-    const earlier = unsure.filter((id) => id < this.#opened.host.id).sort();
-    const source = [...(majority ?? (mayGainMajority ? [] : differing)), ...earlier].find((id) =>
-      rivals.includes(id),
-    );
-    if (source !== undefined) this.#take(own, [source]);
-    return source !== undefined;
-  }
-
-  /** Called if a voter has another state, and this member's has no majority. */
-  #resolve(own: Digest, verdict: Verdict): void {
-    const { majority, differing } = verdict;
-    const theirs = this.#comparison.find((majority ?? differing)[0]!, own)!;
-    const changed = differingParts(own, theirs);
-    if (this.#blamesQueryOf(theirs, changed)) return;
-    const mayBeNew = this.#parts.mayMeetNewCommands();
-    const hasOwnResults = mayBeNew && this.#lastOwnCommand > this.#rightAt;
-    const isOtherRelease = theirs.release !== own.release;
-    const { replica, durable } = this.#opened;
-    const canTestCode =
-      !replica.isOnDisk && (durable.snapshots.latest?.meta.index ?? 0) <= this.#unsuspectedAt;
-    let hindrance: Hindrance | undefined;
-    if (hasOwnResults || isOtherRelease || (mayBeNew && this.#hasJoinedLate && canTestCode))
-      hindrance = "code";
-    else if (!this.#admitsRepair()) hindrance = "repairs";
-    if (majority && !hindrance) return this.#take(own, majority);
-    if (majority) this.#parts.handOver();
-    // If the log gives the state of the others, this one was damaged, and is not worth keeping.
-    const mayBeDamaged = majority && hindrance === "code" && !isOtherRelease && !this.#rebuiltFor;
-    if (mayBeDamaged && this.#rebuild("difference", differenceText(own, majority))) {
-      if (!this.doubt.isRefusing) this.doubt.end();
-      return;
-    }
-    this.doubt.raise(own, verdict, {
-      fields: namesOf(changed),
-      hasOwnResults,
-      hindrance,
-    });
-    if (this.#mayGoBack && this.#stored.digests.length > 0) this.#stored.replace([]);
-  }
-
-  #admitsRepair(): boolean {
-    const now = this.#opened.host.clock.now();
-    return this.#repairedAt.filter((at) => now - at < hourMs).length < repairsMax;
-  }
-
-  #take(own: Digest, from: readonly NodeId[]): void {
-    this.#repairedAt = [...this.#repairedAt, this.#opened.host.clock.now()].slice(-repairsMax);
-    this.#repair(own, from);
-    this.doubt.end();
-  }
-
-  #repair(own: Digest, from: readonly NodeId[]): void {
-    this.#parts.repair(new Error(differenceText(own, from)), from);
   }
 
   #warn(text: string): void {
@@ -446,10 +319,3 @@ export class Digests {
     this.doubt.stop(error);
   }
 }
-
-const differenceText = ({ index }: Digest, from: readonly NodeId[]): string =>
-  `After entry ${index}, the state differs from that of ${from.join(", ")}. ${causes}`;
-
-/** The field of the user's state that contains this part. `undefined` stands for the whole state. */
-const fieldOf = ({ origin }: DigestPart): string | undefined =>
-  typeof origin?.name === "object" ? origin.name[0] : undefined;
