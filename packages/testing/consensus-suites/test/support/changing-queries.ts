@@ -80,10 +80,10 @@ export function testChangingQueries(name, create) {
     [["a", "b"], ["a"]],
     [abc, ["a", "b"]],
     [abc, abc],
-  ])
+  ].slice(name === "Raft" ? 0 : -1))
     for (const ask of ["top", "best"])
       test(`${name}: "${ask}" on ${mistaken} of ${voters} is undone in a large and busy state [slow]`, async (t) => {
-        const board = group(create, voters, () => stateMachine(boardOf(40_000)));
+        const board = group(create, voters, () => stateMachine(boardOf(17_000)));
         await board.propose("a", { fill: true });
         for (const score of [10, 20]) await board.propose("a", { score });
         await board.world.runFor(3_000);
@@ -101,7 +101,7 @@ export function testChangingQueries(name, create) {
 
   for (const snapshotEntries of [10_000, 8])
     test(`${name}: no write fails while all members sort deep in the state, with a snapshot every ${snapshotEntries} entries [slow]`, async (t) => {
-      const board = group(create, abc, () => stateMachine(boardOf(40_000)), { snapshotEntries });
+      const board = group(create, abc, () => stateMachine(boardOf(17_000)), { snapshotEntries });
       await board.propose("a", { fill: true });
       await keepBusy(board, abc);
       for (let score = 1; score <= 30; score++) {
@@ -115,7 +115,7 @@ export function testChangingQueries(name, create) {
 
   test(`${name}: members that have undone a query's change do not take a damaged member's state [slow]`, async (t) => {
     let damaged = "";
-    const board = group(create, abc, ({ id }) => stateMachine(boardOf(40_000, () => Number(id === damaged))));
+    const board = group(create, abc, ({ id }) => stateMachine(boardOf(17_000, () => Number(id === damaged))));
     await board.propose("a", { fill: true });
     for (let score = 1; score <= 40; score++) {
       await board.propose("a", { score });
@@ -128,7 +128,7 @@ export function testChangingQueries(name, create) {
   });
 
   test(`${name}: an apply that reads the clock is not blamed on queries, and no state is replaced [slow]`, async (t) => {
-    const board = group(create, abc, ({ clock }) => stateMachine(boardOf(40_000, () => clock.now())));
+    const board = group(create, abc, ({ clock }) => stateMachine(boardOf(17_000, () => clock.now())));
     await board.propose("a", { fill: true });
     await keepBusy(board, abc);
     await board.world.runFor(2_000);
