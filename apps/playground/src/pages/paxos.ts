@@ -245,10 +245,10 @@ const stories: Story<State>[] = [
     async play(d) {
       d.say("n1 will propose red, and crash in the middle of phase 2.");
       await d.act("propose", "n1");
-      for (const { id, to } of await d.untilSent(({ what }) => what.startsWith("accept red")))
-        if (to === "n3" || to === "n5") await d.act("drop", id);
-      await d.until(() => d.state("n2").accepted && d.state("n4").accepted);
-      for (const { id } of await d.untilSent(({ what }) => what.startsWith("accepted")))
+      // n1 is an acceptor too, so its own report follows its requests.
+      for (const { id, to, what } of await d.untilSent(({ topic }) => topic === "phase 2"))
+        if (to === "n3" || to === "n5" || what.startsWith("accepted")) await d.act("drop", id);
+      for (const { id } of await d.untilSent(({ from, topic }) => from !== "n1" && topic === "phase 2"))
         await d.act("drop", id);
       await d.act("crash", "n1");
       await d.act("crash", "n4");
