@@ -101,6 +101,14 @@ const claims: Record<string, (t: ExecutionContext, at: Caption) => void> = {
     t.deepEqual(having(2, "x=1", "committed"), ["n1", "n2", "n3"]);
     t.deepEqual(at(2).states("n4")[0].log, []);
     t.is(having(3, "x=1", "committed").length, 4);
+    const toLearner = at(3).sent.flatMap(({ to, what }) => (to === "n4" ? what : []));
+    t.true(toLearner.includes("a part of a snapshot"));
+    t.notRegex(toLearner.join("\n"), /append.*x=1/);
+    const { rows } = at(3).panels[0] as Extract<Panel, { kind: "logs" }>;
+    t.deepEqual(
+      rows.map(({ squares }) => squares[1]!.text),
+      [...times(3, "x=1"), "snapshot"],
+    );
     t.deepEqual(members(3), times(4, "n1 n2 n3/n4/2 of 3"));
     t.deepEqual(members(4), times(4, "n1 n2 n3 n4//3 of 4"));
     t.deepEqual(having(5, "x=2", "stored"), named(at(5)).sort());
@@ -163,6 +171,9 @@ const claims: Record<string, (t: ExecutionContext, at: Caption) => void> = {
     t.true(at(4).events.includes("n1 answers its caller: blue"));
   },
   "paxos adopt"(t, at) {
+    const reports = at(2).sent.filter(({ what }) => what.startsWith("accepted"));
+    t.deepEqual(new Set(reports.map(({ from }) => from)), new Set(["n1", "n2", "n4"]));
+    t.true(reports.every(({ isDropped }) => isDropped));
     t.deepEqual(
       at(2)
         .rows()

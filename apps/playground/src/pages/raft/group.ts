@@ -17,6 +17,8 @@ export interface State {
   /** During a change, a majority of these must agree, too. */
   readonly oldVoters: readonly string[];
   readonly learners: readonly string[];
+  /** The node has the entries up to this index only as a snapshot. `log` lists them, too. */
+  readonly snapshotIndex: number;
   readonly log: readonly { readonly term: number; readonly what: string }[];
 }
 
@@ -123,12 +125,21 @@ function describe(channel: string, { term, body }: { term: number; body?: OneOf 
 function logsOf(nodes: readonly string[], { state }: Context<State>): Panel {
   const first = Math.max(0, ...nodes.map((id) => state(id)!.log.length - columns));
   const rows = nodes.map((id) => {
-    const { log, commitIndex } = state(id)!;
+    const { log, commitIndex, snapshotIndex } = state(id)!;
     const squares = Array.from({ length: columns }, (_, i) => {
       const [entry, index] = [log[first + i], first + i + 1];
+      if (entry === undefined) return undefined;
+      const { term, what } = entry;
+      const name = `Entry ${index}, term ${term}`;
+      if (index <= snapshotIndex)
+        return { term, isCommitted: true, text: "snapshot", title: `${name}: the snapshot replaces ${what}` };
       const isCommitted = index <= commitIndex;
-      const title = `Entry ${index}, term ${entry?.term}, ${isCommitted ? "committed" : "not committed"}`;
-      return entry && { term: entry.term, isCommitted, text: entry.what, title };
+      return {
+        term,
+        isCommitted,
+        text: what,
+        title: `${name}, ${isCommitted ? "committed" : "not committed"}`,
+      };
     });
     if (first === 0 || log.length > first) return { id, squares };
     return {
@@ -138,7 +149,7 @@ function logsOf(nodes: readonly string[], { state }: Context<State>): Panel {
     };
   });
   const about =
-    "Each term has its own color. An entry is dashed until the node knows that it is committed. A new leader appends a no-op: an empty entry that lets it commit the earlier ones.";
+    "Each term has its own color. An entry is dashed until the node knows that it is committed. A new leader appends a no-op: an empty entry that lets it commit the earlier ones. A node with an empty log gets earlier writes as a snapshot of the state.";
   return { kind: "logs", title: "Logs", about, caption: `From entry ${first + 1}`, rows };
 }
 
@@ -151,7 +162,7 @@ export function createGroup(
   const { note, now } = context;
   const recorder = createRecorder<RegisterInput<unknown>, unknown>();
   const leaders = new Map<number, string>();
-  const committed: string[] = [];
+  const committed: State["log"][number][] = [];
   /** The text of each entry, by its index and term. A restarted node does not have its entries in memory. */
   const texts = new Map<string, string>();
   /** The last election timer of each process. */
@@ -170,8 +181,9 @@ export function createGroup(
     }
     if (role === "leader" && leaders.get(term) !== id) wrong ??= `Term ${term} has two leaders.`;
     for (const [i, entry] of log.slice(0, commitIndex).entries()) {
-      committed[i] ??= JSON.stringify(entry);
-      if (committed[i] !== JSON.stringify(entry)) wrong ??= `${id} has committed a different entry ${i + 1}.`;
+      committed[i] ??= entry;
+      if (JSON.stringify(committed[i]) !== JSON.stringify(entry))
+        wrong ??= `${id} has committed a different entry ${i + 1}.`;
     }
     for (const [i, entry] of before?.log.entries() ?? []) {
       if (log[i]?.term === entry.term) continue;
@@ -217,7 +229,8 @@ export function createGroup(
       const { voters, outgoing: oldVoters, learners } = members;
       const before = context.state(id);
       const entries = Array.from({ length: log.lastIndex }, (_, i) => {
-        const [entry, term] = [log.entry(i + 1), log.term(i + 1) ?? 0];
+        // A snapshot tells only the term of its last entry. The earlier ones are those that its sender has committed.
+        const [entry, term] = [log.entry(i + 1), log.term(i + 1) ?? committed[i]?.term ?? 0];
         // The leader has each entry first, and follows a change of members at once.
         if (entry && !texts.has(`${i} ${term}`)) {
           const isChange = before !== undefined && members.index === i + 1;
@@ -237,6 +250,7 @@ export function createGroup(
         voters,
         oldVoters,
         learners,
+        snapshotIndex: log.base.index,
         log: entries,
       };
       check(id, state, !timers.has(node));

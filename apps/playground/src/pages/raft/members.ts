@@ -105,7 +105,7 @@ const story: Story<State> = {
     await d.act("join", "n4");
     await settled(d, nodes);
     d.say(
-      "n4 has caught up. A learner gets the log but does not vote, so the majority is still 2 of 3. Next, n4 becomes a voter.",
+      "n4 has caught up: its log was empty, so it got a snapshot with x=1 instead of the old entries. A learner gets all new entries but does not vote, so the majority is still 2 of 3. Next, n4 becomes a voter.",
     );
     await d.act("promote", "n4");
     await d.until(() => d.state("n4").voters.includes("n4") && d.state("n4").oldVoters.length === 0);
