@@ -11,22 +11,27 @@ const eventsOf = ({ marks }: Recording): string =>
   marks.map(({ node, text }) => `${node ?? ""} ${text}`).join("\n");
 
 test.serial("faults of disks reach Raft's journal [slow]", async (t) => {
-  const { recording } = await open("#seed=1&faults=disks", await setupsOf("raft"));
-  const events = eventsOf(recording);
-  t.regex(events, /(n\d) loses power.* is lost[\s\S]*\1 does not find the entry/);
-  t.regex(events, /(n\d) loses power.* is torn[\s\S]*\1 starts/);
-  t.regex(
-    events,
+  const raft = await setupsOf("raft");
+  // A fault hits whichever write comes next, such as a vote. So one run may not show each of these.
+  let unseen = [
+    /(n\d) loses power.* is lost[\s\S]*\1 does not find the entry/,
+    /(n\d) loses power.* is torn[\s\S]*\1 starts/,
     /disk of (n\d) fails to sync[\s\S]*\1 stops itself[\s\S]*\1 starts[\s\S]*confirms the write/,
-  );
-  t.regex(events, /needs a second for each sync/);
-  t.deepEqual(
-    recording.messages.filter(({ topic }) => topic === "unknown"),
-    [],
-  );
-  const { verdict, looks } = recording.frames.at(-1)!;
-  t.regex(verdict.text, /is linearizable/);
-  t.is(new Set(Object.values(looks).map(({ state }) => JSON.stringify(state.log))).size, 1);
+    /needs a second for each sync/,
+  ];
+  for (let seed = 1; seed <= 10 && unseen.length > 0; seed++) {
+    const { recording } = await open(`#seed=${seed}&faults=disks`, raft);
+    const events = eventsOf(recording);
+    unseen = unseen.filter((pattern) => !pattern.test(events));
+    t.deepEqual(
+      recording.messages.filter(({ topic }) => topic === "unknown"),
+      [],
+    );
+    const { verdict, looks } = recording.frames.at(-1)!;
+    t.regex(verdict.text, /is linearizable/, `seed ${seed}`);
+    t.is(new Set(Object.values(looks).map(({ state }) => JSON.stringify(state.log))).size, 1, `seed ${seed}`);
+  }
+  t.deepEqual(unseen, []);
 });
 
 test.serial("a link repeats its faults, and an action changes nothing before it", async (t) => {
