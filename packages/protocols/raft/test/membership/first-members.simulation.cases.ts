@@ -96,7 +96,15 @@ for (const [what, first] of Object.entries(wrong))
     t.not(here, there);
     t.true(message.includes(here) && message.includes(there));
     await group.world.runFor(11_000);
-    t.regex(group.warnings.join(), /n2: .*n1 has other voters/);
+    // n1 stops once the refusals rule out its election. By then it may not have answered the others, or reached both.
+    t.true(group.disagreements.some(({ at, member }) => at !== "n1" && member === "n1"));
+    for (const id of ["n2", "n3"]) {
+      t.false(group.leads(id));
+      t.regex(
+        group.warnings.join("\n"),
+        new RegExp(`^${id}: .*(n1 has other voters|no answer from n1:)`, "m"),
+      );
+    }
     options.n1 = {};
     if (first.witness === "n1") group.world.wipe("n1");
     group.world.start("n1");
@@ -148,6 +156,14 @@ test("if two members disagree, the one that cannot be elected stops, and the oth
   t.true(group.stopped.n1 instanceof FirstMembersError);
   t.false(group.leads("n2"));
   t.true(group.disagreements.some(({ at, member }) => at === "n2" && member === "n1"));
+});
+
+test("if two members disagree and the absent voters could elect either, both wait and name the other", async (t) => {
+  const group = new Group(2, { n1: { voters: [...three, "n4"] } });
+  await group.world.runFor(11_000);
+  t.deepEqual(group.stopped, {});
+  t.regex(group.warnings.join("\n"), /^n1: .*n2 has other voters/m);
+  t.regex(group.warnings.join("\n"), /^n2: .*n1 has other voters/m);
 });
 
 test("members that joined later learn the first members from the log or a snapshot, and know them after a restart", async (t) => {
