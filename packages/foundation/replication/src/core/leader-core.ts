@@ -39,7 +39,7 @@ import { recoveredIn } from "./fingerprint.ts";
 import { followAdoption, goesOnAlone, isAdoptedWith } from "./folders/adoption.ts";
 import { groupIdOf, hasRivalEntries, isObstructed, learnHistory, logIdOf } from "./folders/charter.ts";
 import { isUncounted } from "./folders/counting.ts";
-import { isOfDestroyedHistory, reportHistory } from "./folders/destroyed.ts";
+import { isOfDestroyedHistory, reportHistory, watchEmptiness } from "./folders/destroyed.ts";
 import { advanceFounding, isFromReplacedFolder } from "./folders/founding.ts";
 import { obstacleOf } from "./folders/obstacle.ts";
 import { dropNamelessLog, givesWay, isUnlisted, noteListing, watchOwnVote } from "./folders/own-folder.ts";
@@ -183,6 +183,7 @@ export abstract class LeaderCore<
       s.heartbeatDeadline,
       s.handover?.deadline ?? Number.POSITIVE_INFINITY,
       rollCallAt(s),
+      s.rollCalls.warnAt ?? Number.POSITIVE_INFINITY,
     );
     if (s.role === "leader") return Math.min(own, s.commitNotices.deadline, quietTransferAt(s));
     const reads = Math.min(own, s.reads.deadline, earlyCampaignAt(s), postponedCampaignAt(s));
@@ -556,6 +557,7 @@ export abstract class LeaderCore<
     const { s } = this;
     if (s.leader === null) advanceFounding(s);
     if (s.now >= rollCallAt(s)) callRoll(s);
+    watchEmptiness(s);
     if (s.role === "leader") advanceTransfer(s);
     if (s.role === "leader") renewMarks(s);
     watchOwnVote(s);

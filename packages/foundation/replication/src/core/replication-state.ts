@@ -109,6 +109,8 @@ export type Notice =
   | "joins"
   /** This member's folder is a copy of a group without other members, and goes on. */
   | "adopted-itself"
+  /** This node has long been empty, because it has destroyed a history that may list it. Its inspection has the obstacle. */
+  | "stays-empty"
   /** This member has called the roll for a long time. Its inspection has the obstacle. */
   | "waits";
 

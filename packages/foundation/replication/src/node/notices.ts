@@ -59,6 +59,9 @@ export class Notices {
         return host.warn(joinWarning(group, host.id, peer));
       case "adopted-itself":
         return this.#warnOfFolder(what, adoptedItselfWarning(group, host.id));
+      case "stays-empty":
+        if (obstacle() === undefined) return;
+        return this.#warnOfFolder(what, `Group "${group}" stays empty. ${obstacle()}`);
       case "waits":
         // Other members have a `NoLeaderWarning`.
         if (!isOneOfMany || obstacle() === undefined) return;

@@ -120,6 +120,21 @@ function testDestroying(title: string, siteOf: (...more) => Site): void {
     await site.open("room", ["c"], abc);
     t.is(await site.read("c", "room"), 100);
   });
+
+  test(`${title}: a destroyed voter that knows no voters says how to fetch its data again`, async (t) => {
+    const site = siteOf();
+    await site.begin("room");
+    await site.world.runFor(5_000);
+    await site.on(["c"], (node) => node.destroy("room"));
+    await site.open("room", ["c"], []);
+    await t.throwsAsync(site.read("c", "room"), { message: /rejoins: true/ });
+    await site.world.runFor(10_000);
+    t.is(site.world.warnings.filter(({ text }) => /stays empty.*rejoins: true/.test(text)).length, 1);
+    await site.on(["c"], (node) => node.destroy("room", { rejoins: true }));
+    await site.open("room", ["c"], []);
+    await site.call("a", "room", (room) => room.propose(1));
+    t.is(await site.read("c", "room"), 101);
+  });
 }
 
 function testReplacing(title: string, siteOf: (...more) => Site): void {

@@ -8,6 +8,9 @@ import { isUnlisted } from "./own-folder.ts";
 // An empty log does not show why it is empty, so the host's register remembers two things. If the program has *destroyed* the
 // group, the old history must not fill the folder again. If the folder has *inherited* the name, no new history may begin.
 
+/** In a reset, the other hosts get this many election timeouts to destroy the group too. */
+const timeoutsBeforeNotice = 7;
+
 /** Whether to ignore a message, because it is from the history that this folder has destroyed. */
 export function isOfDestroyedHistory(
   s: ReplicationState,
@@ -25,8 +28,27 @@ export function isOfDestroyedHistory(
     s.destroyed = undefined;
     return false;
   }
-  if (s.members.isVoter(from)) s.rollCalls.undestroyed.add(from);
+  if (isLeader || s.members.isVoter(from)) s.rollCalls.undestroyed.add(from);
   return true;
+}
+
+/** Whether the destroyed history may still list this node, which knows of no group in which it votes. A quiet one sends nothing. */
+export function mayStayEmpty(s: ReplicationState): boolean {
+  if (s.destroyed?.id === undefined || s.log.lastIndex > 0 || s.members.isVoter(s.id)) return false;
+  return s.leader === null && (s.rollCalls.undestroyed.size > 0 || s.destroyed.members.includes(s.id));
+}
+
+/** Called at each drain. Such a node calls no roll, so it needs a timer of its own to tell the operator. */
+export function watchEmptiness(s: ReplicationState): void {
+  const { rollCalls } = s;
+  if (!mayStayEmpty(s)) {
+    rollCalls.warnAt = undefined;
+    return;
+  }
+  rollCalls.warnAt ??= s.now + timeoutsBeforeNotice * s.options.electionTimeoutMs;
+  if (s.now < rollCalls.warnAt) return;
+  rollCalls.warnAt = Number.POSITIVE_INFINITY;
+  s.ask({ type: "notice", what: "stays-empty", peer: s.id });
 }
 
 /** The leader names no index to a node that it is about to add. A voter that it has added again lacks a mark, or has this one. */

@@ -59,6 +59,8 @@ export class RollCalls {
   readonly reports: Map<NodeId, Report> = new Map();
   /** The voters that still have the history that this folder has destroyed. */
   readonly undestroyed: Set<NodeId> = new Set();
+  /** When to tell the operator that this node stays empty after a `destroy`. */
+  warnAt: number | undefined;
   /** Whether a voter has reported the data of a group that this folder has inherited. */
   hasMetInherited?: true;
   askAt = 0;

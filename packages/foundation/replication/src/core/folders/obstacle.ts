@@ -5,7 +5,7 @@ import type { ReplicationState } from "../replication-state.ts";
 import { adoptsItself, objectionOf, ownAdoption } from "./adoption.ts";
 import { promisedCharter } from "./charter.ts";
 import { isUncounted } from "./counting.ts";
-import { isHeir } from "./destroyed.ts";
+import { isHeir, mayStayEmpty } from "./destroyed.ts";
 import { unpromised } from "./founding.ts";
 import { isUnlisted } from "./own-folder.ts";
 import { wantsToStandIn } from "./stand-in.ts";
@@ -20,12 +20,14 @@ const names = (ids: readonly NodeId[]): string => ids.toSorted().join(", ");
 
 /** Undefined if an ordinary election will do. */
 export function obstacleOf(s: ReplicationState): string | undefined {
+  if (s.rollCalls.undestroyed.size > 0)
+    return `${s.id} has destroyed this group, but ${names([...s.rollCalls.undestroyed])} still has it. To begin again, destroy it there too. To keep it, remove ${s.id} and add it again, or call destroy with rejoins: true on ${s.id}, and open the group.`;
+  if (mayStayEmpty(s))
+    return `${s.id} has destroyed this group, and waits until it is added again. If the group still lists ${s.id}, call destroy with rejoins: true on ${s.id}, and open the group.`;
   if (!s.members.isVoter(s.id)) return undefined;
   const { reports } = s.rollCalls;
   const others = votersExcept(s.members, s.id);
   const withData = others.filter((id) => (reports.get(id)?.standing ?? Standing.EMPTY) !== Standing.EMPTY);
-  if (s.rollCalls.undestroyed.size > 0)
-    return `${s.id} has destroyed this group, but ${names([...s.rollCalls.undestroyed])} still has it. To begin again, destroy it there too. To keep it, remove ${s.id} and add it again, or call destroy with rejoins: true on ${s.id}, and open the group.`;
   const isObjected = Boolean(s.options.founding?.awaitedPeers?.()?.objecting.length);
   if (withData.length === 0 && !isObjected && isHeir(s, promisedCharter(s)))
     return `The group has run before, with ${names(s.options.founding!.inherited!()!.members)}, but no folder that answers has its data. Open it on those nodes, or bring one of their earlier folders back. To accept the loss and begin again, destroy the group on ${s.id} and on all of them.`;
