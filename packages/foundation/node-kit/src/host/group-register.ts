@@ -23,8 +23,11 @@ export interface GroupRegister {
   release(name: string): Promise<void>;
   /** Call this before deleting the data of a closed group whose leader may fill it again. Throws the disk's errors. */
   forgetHistory?(name: string): Promise<void>;
-  /** The groups in this folder of the disk of which this host is a member, and with which it has yet to catch up. */
-  missing?(folder: string): readonly string[];
+  /**
+   * The groups in this folder of the disk of which this host is a member, and with which it has yet to catch up. Undefined
+   * instead of empty while another host has yet to name its groups.
+   */
+  missing?(folder: string): readonly string[] | undefined;
 }
 
 /** What a host remembers about a group while that is closed, and after it was destroyed. */

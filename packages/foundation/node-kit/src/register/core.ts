@@ -27,6 +27,7 @@ export interface RegisterCoreParts {
   readonly destroyedMax: number;
   /** Called with the closed groups that this folder has yet to catch up with. */
   readonly onMissing: (names: readonly string[]) => void;
+  readonly warn: (text: string) => void;
 }
 
 export interface Call {
@@ -58,6 +59,8 @@ export class RegisterCore {
   readonly #gone: Set<NodeId> = new Set();
   #hasSharedJournal = false;
   #mayMissGroups = true;
+  /** Whether this process has found the folder empty or copied. */
+  #isNew = false;
   #warnAt = Number.POSITIVE_INFINITY;
   readonly #entries: Map<string, Entry> = new Map();
   /** The number of groups that wait in `askPeers`. */
@@ -81,6 +84,7 @@ export class RegisterCore {
 
   /** Call this on an empty or copied folder, with the groups on its disk. The mark comes last, so a crash repeats the search. */
   begin(found: readonly Change[], restoredAt: number, isAdopted = false): void {
+    this.#isNew ||= this.#stored.mark === 0 || restoredAt !== this.#stored.restoredAt;
     for (const change of found) this.#change(change);
     if (isAdopted) this.#inheritance.renounce();
     else if (restoredAt !== this.#stored.restoredAt) this.#inheritance.inheritFromOriginal();
@@ -147,6 +151,13 @@ export class RegisterCore {
     return [...bequests].flatMap(({ name, history }) =>
       history.members.includes(this.#parts.id) ? name : [],
     );
+  }
+
+  /** Whether `missing` is complete, because all hosts that may have a group with this one have answered. */
+  hasHeardAll(): boolean {
+    const isHeard = (host: NodeId): boolean =>
+      host === this.#parts.id || this.#gone.has(host) || this.#inheritance.hasAnswered(host);
+    return this.#members !== undefined && [...this.#parts.peers(), ...this.#members].every(isHeard);
   }
 
   noteMembers({ name }: Entry, ids: readonly NodeId[]): void {
@@ -254,6 +265,7 @@ export class RegisterCore {
     if (message.replaced === this.#stored.mark) this.#renewMark();
     if (this.#gone.delete(from)) this.#recorder.replan();
     this.#recorder.hear(from, message.mark);
+    if (this.#inheritance.nameless.hasRestarted(from, message)) this.#inheritance.repeat(from);
     if (message.type === "answer") {
       // A late answer may name a group that has been destroyed since.
       if (this.#questions.awaits(from, message.id)) this.#inheritance.take(message);
@@ -315,6 +327,8 @@ export class RegisterCore {
     this.#warnAt = Number.POSITIVE_INFINITY;
     const closed = this.missing().filter((name) => !this.#entries.has(name));
     if (closed.length > 0) this.#parts.onMissing(closed);
+    const warning = this.#isNew && this.#inheritance.nameless.warning(this.#parts.id, this.#stored);
+    if (warning) this.#parts.warn(warning);
   }
 
   /** Whether this folder has any sign that a peer that is gone may have the group. */
@@ -331,7 +345,9 @@ export class RegisterCore {
     if (this.#members && (this.#hasSharedJournal || this.#entries.size > 0))
       this.#inheritance.askOnly(new Set([...this.#parts.peers(), ...this.#members]));
     else this.#inheritance.pause();
-    if (this.#mayMissGroups && this.#members && this.#stored.histories.inherited.size > 0)
+    const mayLack =
+      this.#stored.histories.inherited.size > 0 || (this.#isNew && this.#inheritance.nameless.size > 0);
+    if (this.#mayMissGroups && this.#members && mayLack)
       [this.#mayMissGroups, this.#warnAt] = [false, now + openingMs];
     for (const peer of this.#gone) this.#objections.skip(peer, ({ name }) => !this.#mayHave(peer, name));
     this.#objections.flush(now);

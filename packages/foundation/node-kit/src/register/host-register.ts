@@ -97,9 +97,10 @@ export class HostRegister<Room = unknown> implements GroupRegister, AsyncDisposa
     return this.#call(({ core }) => core.forgetHistory(name));
   }
 
-  missing(folder: string): readonly string[] {
-    const names = this.#core?.missing() ?? [];
-    return names.filter((name) => folderOf(name) === folder).map((name) => name.slice(folder.length + 1));
+  missing(folder: string): readonly string[] | undefined {
+    const names = (this.#core?.missing() ?? []).filter((name) => folderOf(name) === folder);
+    if (names.length === 0 && !this.#core?.hasHeardAll()) return undefined;
+    return names.map((name) => name.slice(folder.length + 1));
   }
 
   /** Resolves with the result of `act` once all changes so far are durable. */
@@ -150,6 +151,7 @@ export class HostRegister<Room = unknown> implements GroupRegister, AsyncDisposa
       peers,
       destroyedMax,
       onMissing: (names) => host.warn(missingWarning(id, names)),
+      warn: (text) => host.warn(text),
       random: host.random.fork("register"),
     });
     try {

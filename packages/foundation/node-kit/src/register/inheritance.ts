@@ -1,4 +1,5 @@
 import type { Cancel, NodeId } from "@coterie/ports";
+import { NamelessPeers } from "../legacy/nameless-peers.ts";
 import type { Answer, Sender } from "./messages.ts";
 import type { Questions } from "./questions.ts";
 import { type Change, hashOf, type Stored } from "./stored.ts";
@@ -23,6 +24,7 @@ export class Inheritance {
   readonly #parts: InheritanceParts;
   /** The hosts that this process has asked, with the question that is open. */
   readonly #asked: Map<NodeId, Cancel | undefined> = new Map();
+  readonly nameless: NamelessPeers = new NamelessPeers();
 
   constructor(parts: InheritanceParts) {
     this.#parts = parts;
@@ -48,8 +50,14 @@ export class Inheritance {
     if (this.#asked.get(host) === undefined) this.#asked.delete(host);
   }
 
+  /** Whether this host has named its groups to this process. */
+  hasAnswered(host: NodeId): boolean {
+    return this.#asked.has(host) && this.#asked.get(host) === undefined && !this.nameless.has(host);
+  }
+
   #ask(host: NodeId, bequestsFrom: number, before?: Sender): void {
-    const cancel = this.#parts.questions.ask(host, { bequestsFrom }, (page) => {
+    const cancel = this.#parts.questions.ask(host, { bequestsFrom, ...NamelessPeers.question }, (page) => {
+      if (this.nameless.take(host, page)) return void this.#asked.set(host, undefined);
       // Another process or folder has its names in another order.
       if (before && (before.epoch !== page.epoch || before.mark !== page.mark)) return this.#ask(host, 0);
       if (page.next !== undefined) return this.#ask(host, page.next, page);

@@ -453,3 +453,33 @@ test("register: an inherited history without an id gives way to one that knows t
   restart(world, "n3");
   t.deepEqual(await inherit(world, "n3"), []);
 });
+
+test("register: the list of missing groups is empty only once all peers have answered", async (t) => {
+  const world = worldOf();
+  await world.runFor(100);
+  world.crash("n2");
+  t.is(await inherit(world, "n3"), undefined);
+  world.start("n2");
+  await world.runFor(2_000);
+  t.deepEqual(await missingOn(world, "n3"), []);
+});
+
+test("register: a peer of 2.0 has not answered until its upgrade, and a new folder warns of its names", async (t) => {
+  for (const names of [[], [7]]) {
+    const world = worldOf(2);
+    await enter(world, "n1", "raft-groups/old", { ids: ["n1", "n2"], voters: ["n1", "n2"] });
+    await on(world, "n1", async ({ register, transport, epoch }) => {
+      await register[Symbol.asyncDispose]();
+      const channel = transport.open("host/register", jsonCodec());
+      channel.receive((from, { id, namesFrom }) =>
+        channel.send(from, { type: "answer", id, mark: 1, epoch, ...(namesFrom === 0 && { names }) }),
+      );
+    });
+    t.is(await inherit(world, "n2"), undefined);
+    await world.runFor(10_000);
+    t.is(world.warnings.filter(({ text }) => /may lack closed groups of n1/.test(text)).length, names.length);
+    restart(world, "n1");
+    await inherit(world, "n1");
+    t.deepEqual(await missingOn(world, "n2"), ["old"]);
+  }
+});
