@@ -51,15 +51,20 @@ export function testReadLog(name, create, createGroups, readLog) {
 
     test(`${title} decodes entries, and labels those after the snapshot`, async (t) => {
       const { world, read } = await hosts(isShared, ["n1"]);
-      const { session, index } = await world.call("n1", async ({ g, other }) => {
+      const index = await world.call("n1", async ({ g, other }) => {
         await g.propose("one");
         await other.propose("elsewhere");
         const { index } = await g.takeSnapshot();
         await g.addLearner("n2");
-        const session = await g.openSession();
-        await session.propose("two");
-        await session.close();
-        return { session: session.id, index };
+        return index;
+      });
+      // A command before the learner's first answer would cause another snapshot.
+      await world.runFor(200);
+      const session = await world.call("n1", async ({ g }) => {
+        const opened = await g.openSession();
+        await opened.propose("two");
+        await opened.close();
+        return opened.id;
       });
       const records = await read("n1");
       const { term, lastIndex } = world.node("n1").g.status();

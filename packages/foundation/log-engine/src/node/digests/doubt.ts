@@ -171,7 +171,7 @@ export const causes =
   'Check that apply uses neither Date.now() (use at.time) nor Math.random(), that no query changes the state, and that no release has changed a command, or added one without raising version. See "Divergence" in docs/state-machines.md of @coterie/raft.';
 
 const waysOut: Readonly<Record<Hindrance | "split", string>> = {
-  code: "It keeps its state, because a command may have had another effect here than on the others. That happens if a release changes a command, or adds one without raising version and versionOf. If this member has the newer release and its effects must stay, stop sending that command, call chooseState() on this member, and finish the deployment. That replaces the other states, which exportSnapshot() can save first. Otherwise, restart this member with the others' release, and with an empty folder if it still refuses.",
+  code: "It keeps its state, because a command may have had another effect here than on the others. That happens if a release changes a command, or adds one without raising version and versionOf. If this member has the newer release and its effects must stay, stop sending that command, call chooseState() on this member, and finish the deployment. That replaces the other states, which exportSnapshot() can save first. Otherwise, restart this member with the others' release, and with an empty folder if it then still refuses or stops.",
   repairs:
     "It has fetched their state three times within an hour, and does so again after that hour or a restart.",
   split:
