@@ -148,8 +148,11 @@ function testReplacing(title: string, siteOf: (...more) => Site): void {
     t.true(site.world.warnings.some(({ text }) => /closed groups .*tenant/.test(text)));
     await site.open("tenant");
     await t.throwsAsync(site.read("a", "tenant"), { message: /has run before, with a, b, c/ });
-    await site.on(abc, (node) => node.destroy("tenant"));
-    await site.open("tenant");
+    for (const id of abc) {
+      await site.on([id], (node) => node.destroy("tenant"));
+      await site.open("tenant", [id], abc);
+      await site.world.runFor(2_000);
+    }
     t.is(await site.read("a", "tenant"), 0);
   });
 

@@ -61,7 +61,7 @@ export class RollCalls {
   readonly undestroyed: Set<NodeId> = new Set();
   /** When to tell the operator that this node stays empty after a `destroy`. */
   warnAt: number | undefined;
-  /** Whether a voter has reported the data of a group that this folder has inherited. */
+  /** Whether this folder, if it is an heir, has met the group before its end: a voter had its data, or has destroyed it since. */
   hasMetInherited?: true;
   askAt = 0;
   count = 0;

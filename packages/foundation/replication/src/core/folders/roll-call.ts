@@ -74,7 +74,11 @@ export function onRollCall(
   // A question may be a late one from an earlier folder, so only answers are reports.
   if (listens && toMark !== undefined)
     reports.set(from, { ...call, mark, term, groupId: groupId ?? charterId });
-  if (call.lastIndex > 0 && isHeir(s, undefined)) s.rollCalls.hasMetInherited = true;
+  const hasJustDestroyed =
+    known !== undefined && known.destroyed === undefined && call.destroyed !== undefined;
+  if (hasJustDestroyed || (call.lastIndex > 0 && isHeir(s, undefined))) s.rollCalls.hasMetInherited = true;
+  // This folder waits for its own `destroy`, so its mark must not get into the new charter.
+  if (call.destroyed !== undefined && s.rollCalls.hasMetInherited && isHeir(s, call.charter)) return;
   if (call.standsInAt !== undefined && s.members.lists(s.id, s.folder) && s.members.isVoter(from))
     s.standIn = { id: from, mark, membersIndex: call.standsInAt };
   const isUnused = call.charter !== undefined && call.charter.groupId !== (groupId ?? charterId);
