@@ -158,6 +158,8 @@ export class FirstState {
     const own = await this.#measure();
     const theirs =
       fileFormat === undefined && !(own && isBlank(own.state)) ? await snapshot.sum() : undefined;
+    // A small first state would have come in the first entry. So this snapshot differs because of commands.
+    if (!replica.isOnDisk && own?.state.length && theirs && theirs.bytes <= stateBytesMax) return;
     if (theirs && mayBeFirst && index <= 1 + listings) this.#refuseLarger(own, theirs.bytes);
     if (!(own && theirs && isSameSum(own, theirs))) await this.#save(own, positionOf(snapshot.meta));
     this.#hasYielded = true;
