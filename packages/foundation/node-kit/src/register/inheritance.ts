@@ -104,8 +104,6 @@ export class Inheritance {
   renounce(): void {
     const { stored, change } = this.#parts;
     for (const name of stored.histories.inherited.keys()) change({ type: "inherited", name });
-    for (const [name, history] of stored.histories.own)
-      change({ type: "history", name, history: { ...history, hasBegun: false } });
   }
 
   page(heir: NodeId, heirMark: number, from: number): Answer {

@@ -156,6 +156,23 @@ function testReplacing(title: string, siteOf: (...more) => Site): void {
     t.is(await site.read("a", "tenant"), 0);
   });
 
+  test(`${title}: a closed group is also inherited from adopted folders`, async (t) => {
+    const site = siteOf();
+    const { world } = site;
+    for (const group of ["main", "tenant"]) await site.begin(group);
+    for (const id of abc) world.crash(id, "process");
+    for (const id of abc) {
+      world.restore(id, world.backUp(id));
+      world.adopt(id);
+      world.start(id);
+    }
+    await site.open("main");
+    t.is(await site.read("a", "main"), 100);
+    await site.replaceAll("emptied");
+    await site.open("tenant");
+    await t.throwsAsync(site.read("a", "tenant"), { message: /has run before/ });
+  });
+
   test(`${title}: an inherited name is free once the members that had the group have destroyed it`, async (t) => {
     const site = siteOf();
     for (const group of ["main", "tenant"]) await site.begin(group);
