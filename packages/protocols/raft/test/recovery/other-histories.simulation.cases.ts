@@ -78,10 +78,10 @@ test("an emptied founder does not count the welcome of an emptied node that wait
 
 test("a returning learner that holds its former members is not confirmed by another emptied node [slow]", async (t) => {
   const lists = { a: ["a"], b: [], c: [], d: [], e: [] };
-  const large = { snapshotEntries: 10_000, messageBytesMax: 4_000 };
-  const { world, write } = worldOf(Object.keys(lists), ({ id }) => ({ voters: lists[id], ...large }));
+  // Only a log without commands reaches an empty member entry by entry.
+  const slowly = { snapshotEntries: 10_000, messageBytesMax: 1, inFlightMessagesMax: 1 };
+  const { world } = worldOf(Object.keys(lists), ({ id }) => ({ voters: lists[id], ...slowly }));
   for (const id of "bc") await world.call("a", (log) => log.addVoter(id));
-  await write("a", "o".padEnd(3_000), 100);
   world.crash("c");
   await world.runFor(3_000);
   for (const [leaving, joining] of ["bd", "ae"]) {
@@ -92,9 +92,10 @@ test("a returning learner that holds its former members is not confirmed by anot
   for (const id of "ab") world.crash(id);
   for (const id of "ab") world.wipe(id);
   for (const id of "ab") world.start(id);
-  await write("d", "x", 1);
-  world.network.remodel(world.ids, { bytesPerMs: 20 });
-  await world.call(world.node("d").status().leader, (log) => log.addLearner("b"));
+  await world.call("d", (log) => log.barrier());
+  world.on(world.node("d").status().leader, (log) => void log.addLearner("b").catch(() => {}));
+  await world.until(() => world.node("b")?.inspect().members.voters.length === 3, 5_000);
+  world.partition(["a", "b"], ["d", "e"]);
   await world.runFor(8_000);
   t.like(world.node("b").inspect(), { members: { voters: ids }, isUnconfirmed: true });
 });
