@@ -307,7 +307,8 @@ export class Parts implements AsyncDisposable {
           await oldData.beforeUse(name, destroyOld);
           this.#checkCount(name, undefined);
           let group = await open(voters);
-          if (this.#hasWrongVoters(name, group)) group = await group.destroy!().then(() => open([]));
+          if (this.#hasWrongVoters(name, group))
+            group = await group.destroy!({ rejoins: true }).then(() => open([]));
           if (isInherited) await this.#inherit(name, group);
           await this.#keep(part, group);
           if (part.failed === undefined) opened(name, group);

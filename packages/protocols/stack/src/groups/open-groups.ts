@@ -11,7 +11,7 @@ export interface Group {
   removeVoter(id: NodeId, wait?: Wait): Promise<void>;
   barrier(wait?: Wait): Promise<void>;
   on(event: "lost-disk", listener: () => void): unknown;
-  destroy?(): Promise<void>;
+  destroy?(options?: { readonly rejoins?: boolean }): Promise<void>;
   status(): {
     readonly leader: NodeId | null;
     readonly voters: readonly NodeId[];
