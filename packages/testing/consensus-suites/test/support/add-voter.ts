@@ -153,10 +153,9 @@ export function testAddVoter(name, create) {
   test.serial(
     `addVoter, ${name}: a wiped founder does not count while it replays its past [slow]`,
     async (t) => {
-      const g = await founded(create, { options: { messageBytesMax: 4_096, inFlightMessagesMax: 1 } });
-      await g.write(1, 1);
+      // Only a log without commands reaches an empty member entry by entry.
+      const g = await founded(create, { options: { messageBytesMax: 1, inFlightMessagesMax: 1 } });
       await g.run("n1", (member) => member.addLearner("n2"));
-      await g.write(40, 4_000);
       await g.grow();
       await g.world.runFor(2_000);
       for (const id of ["n2", "n3"]) g.world.network.remodel([id, "n1"], link({ rttMs: 40 }));
