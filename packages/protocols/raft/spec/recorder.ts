@@ -24,7 +24,16 @@ export const kinds: readonly string[] = [
 export type Beginning = "wipe" | "restore" | "adopt" | "recover";
 
 /** The inputs that can change what the specification describes. */
-const inputs = ["receive", "advance", "stored", "drain", "changeMembers", "leaveJoint", "campaign"] as const;
+const inputs = [
+  "receive",
+  "advance",
+  "stored",
+  "drain",
+  "changeMembers",
+  "leaveJoint",
+  "campaign",
+  "install",
+] as const;
 
 type Received = LeaderMessage<Body | LeaderBody>;
 
@@ -77,8 +86,12 @@ export class Recorder {
   readonly steps: Step[] = [];
   readonly #states = new Map<NodeId, string>();
 
-  #add({ id }: State, kind: string, ...args: number[]): void {
-    this.steps.push([kind, numberOf(id), ...args]);
+  /** Set once a copy stands in for its original, which only the model in `folders` describes. The record then ends. */
+  hasEnded = false;
+
+  #add({ id, standIn }: State, kind: string, ...args: number[]): void {
+    this.hasEnded ||= standIn !== undefined;
+    if (!this.hasEnded) this.steps.push([kind, numberOf(id), ...args]);
   }
 
   #watch(core: RaftCore): RaftCore {
@@ -179,7 +192,10 @@ export class Recorder {
     const hasLed = was.role === "leader" && was.term === s.term;
     if (hasLed || s.role === "leader") this.#recordLeader(s, was);
     else if (s.log.last.index !== was.last.index || s.log.last.term !== was.last.term) {
-      const leaders = numbers.lastOfTerm(historyIn(message), message?.term ?? 0);
+      // A snapshot comes without a message. It has only committed entries, which the leader of this term holds.
+      const leaders = message
+        ? numbers.lastOfTerm(historyIn(message), message.term)
+        : numbers.lastOfTerm(this.#historyOf(s), s.term);
       this.#add(s, "follow", leaders, this.#entryAt(s, s.log.lastIndex));
     }
     const follows = (role: string): boolean => role !== "leader" && role !== "candidate";

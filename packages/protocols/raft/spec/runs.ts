@@ -228,10 +228,14 @@ export async function record(seed: number): Promise<Step[]> {
   const actions = [...always, ...themes[seed % themes.length]!];
   await world.until(() => run.unopened.size === 0, 60_000);
   await world.runFor(1);
-  for (let i = 0; i < actionsPerRun && !recorder.numbers.areUsedUp && !run.hasFailed; i++) {
+  for (
+    let i = 0;
+    i < actionsPerRun && !recorder.numbers.areUsedUp && !recorder.hasEnded && !run.hasFailed;
+    i++
+  ) {
     await run[actions[random.between(0, actions.length - 1)]!](ids[random.between(0, ids.length - 1)]!);
     await world.run(world.now + 1 + 5 * electionTimeoutMs * random.float() ** 2, () => run.hasFailed);
   }
-  if (run.hasFailed) recorder.steps.push(["fail"]);
+  if (run.hasFailed && !recorder.hasEnded) recorder.steps.push(["fail"]);
   return recorder.steps;
 }

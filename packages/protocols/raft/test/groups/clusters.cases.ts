@@ -5,6 +5,7 @@ import { setTimeout } from "node:timers/promises";
 import { smallJournal } from "@coterie/consensus-suites/test/small-journal";
 import { createHost, type Host } from "@coterie/host";
 import { stateMachine } from "@coterie/state-machine";
+import { until } from "@coterie/test-support";
 import { jsonCodec, type RefusedPeer } from "@coterie/transport";
 import test from "ava";
 import { createRaft, createRaftGroups, GroupStateError, type RaftGroups } from "../../src/index.ts";
@@ -95,7 +96,7 @@ test("a group that createRaft has stored is refused by createRaftGroups instead 
   }));
 
 for (const kind of ["createRaft", "createRaftGroups"])
-  test(`${kind}: only a single founder dials its peers, which ends their pause before reconnecting [slow]`, (t) =>
+  test(`${kind}: a single founder dials its peers, and so does a node that waits to be added [slow]`, (t) =>
     folder(async (directory) => {
       const hostOf = (id: string, peers = {}): Promise<Host> =>
         createHost({ id, listen: "tcp://127.0.0.1:*", directory: join(directory, id), peers });
@@ -107,7 +108,8 @@ for (const kind of ["createRaft", "createRaftGroups"])
         await using member = await (groups?.open("g", options) ??
           createRaft(host, { ...smallJournal, ...options, group: "g" }));
         if (voters.length > 0) await member.propose({ add: 1 }, { timeoutMs: 30_000 });
+        // It asks which closed groups list it.
+        else await until(() => /joiner/.test(peer.founderMarks!().join()));
       }
       t.regex(peer.founderMarks!().join(), /founder/);
-      t.notRegex(peer.founderMarks!().join(), /joiner/);
     }));

@@ -105,7 +105,8 @@ test("with majorities, emptied voters do not confirm each other in a joint confi
   const { world } = worldOf([..."abxytuvws"], ({ id }) => ({
     voters: founders.includes(id) ? founders : [],
   }));
-  await world.call("a", (log) => log.propose("first"));
+  // After a command, the emptied voters would wait for a snapshot instead of getting the joint configuration.
+  await world.call("a", (log) => log.barrier());
   await world.call(world.node("a").status().leader, (log) => log.transferLeadership("a"));
   // The added voters never meet the first folder of x.
   world.crash("x");
@@ -114,6 +115,7 @@ test("with majorities, emptied voters do not confirm each other in a joint confi
   await world.runFor(5_000);
   await world.call("a", (log) => log.changeMembers({ voters: [..."abxyu"], leave: "explicit" }));
   await world.call("a", (log) => log.transferLeadership("u"));
+  await world.call("u", (log) => log.barrier());
   founders = [];
   for (const id of "aby") world.crash(id);
   for (const id of "xy") world.wipe(id);

@@ -18,6 +18,8 @@ const deadlines = {
 /** The timers of Raft. Multi-Paxos adds the reminder. */
 export const timers = Object.keys(deadlines).filter((name) => name !== "reminder timer");
 
+const noContact = () => undefined;
+
 /** A member with the rarer inputs: back-pressure, callers that give up, leases, news from the host, and slow reads of the disk. */
 export class CalledNode extends MemberNode {
   /** The latest proposal and the latest read. */
@@ -168,7 +170,10 @@ export class CalledNode extends MemberNode {
 
   peer(id, news) {
     this.reach("quiet member gets news", this.core.inspection.isQuiet);
+    this.core.useContacts(noContact);
     this.core.peerChanged(id, news === "back", this.now);
+    // A member that closes does this, and it may be cut off at any moment afterwards.
+    this.core.storeIdleTime(this.now);
   }
 
   keepAwake() {
