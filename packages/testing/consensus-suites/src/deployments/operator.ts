@@ -185,7 +185,11 @@ export class Operator implements Record<StepName, () => Promise<void>> {
     await site.sleep(idleMs);
     // Only a member that keeps running can know how long the group has had a leader.
     const ids = site.members.length > 1 ? this.#some() : [];
-    for (const id of ids) await this.#machines.restart(id, site.releaseOf(id));
+    for (const id of ids) {
+      await this.#machines.restart(id, site.releaseOf(id));
+      // A killed member learns it again from a heartbeat, which may come after its first read.
+      await site.sleep(200);
+    }
     const spanMs = (await this.#logTime(group)) - beganAt;
     if (spanMs < idleMs - leaderlessMs)
       site.violate(

@@ -90,9 +90,7 @@ export class Site {
 
   /** Follows the advice of a group that waits for a removed peer, if a lost folder may have shared a group with that peer. */
   answerWait(reason: unknown): void {
-    const awaited = /waits until all peers have answered\. There is no answer from ([^:]+):/.exec(
-      String(reason),
-    );
+    const awaited = /There is no answer from ([^:]+): start those nodes, or remove them/.exec(String(reason));
     const excused = this.removed.slice(this.#unlisted, this.removedBeforeLoss);
     if (!awaited?.[1]?.split(", ").some((id) => excused.includes(id))) return;
     this.#unlisted = this.removedBeforeLoss;

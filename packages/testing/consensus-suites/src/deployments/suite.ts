@@ -36,7 +36,7 @@ export function deploymentsSuite(deployed: Deployed): Suite<BankNode, Command> {
     exceptions: {
       "closed-group-waits": "Half of the folders of a closed group were emptied or moved, so it waits.",
       "removed-peer-waits":
-        "A folder was emptied or moved after a peer was removed, so a new group waits until that peer is out of the peers.",
+        "A folder was emptied or moved after a peer was removed, so a new group or a copy waits until that peer is out of the peers.",
       "chosen-state":
         "Releases with different effects have applied new commands, and the operator chooses a state.",
     },
