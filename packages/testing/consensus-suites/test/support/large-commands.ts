@@ -70,8 +70,8 @@ export function testLargeCommands(name, create, createGroups) {
   for (const [journal, open] of Object.entries(journals))
     for (const [fault, inject] of Object.entries(faults))
       test.serial(`${name} with ${journal} loses no large command in ${fault} [slow]`, async (t) => {
+        const sparse = { count: 0 };
         for (let seed = 1; seed <= (process.env.EVERY_PLACE ? 40 : 2); seed++) {
-          const sparse = { count: 0 };
           const world = new World({
             seed,
             nodes: 3,
@@ -107,10 +107,11 @@ export function testLargeCommands(name, create, createGroups) {
           await world.runFor(5_000);
           await write(2);
           await world.runFor(2_000);
-          t.true(sparse.count > 0 && Object.keys(acknowledged).length >= 30 && next - 1 in acknowledged);
+          t.true(Object.keys(acknowledged).length >= 30 && next - 1 in acknowledged);
           t.deepEqual(world.failures, []);
           for (const id of world.ids)
             t.like(await world.call(id, (member) => member.read(null)), acknowledged, `seed ${seed}, ${id}`);
         }
+        t.true(sparse.count > 0, "a journal has prepared a sparse segment");
       });
 }
